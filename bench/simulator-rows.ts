@@ -3,7 +3,7 @@
 // through simulator.ts.
 import os from "node:os";
 import Table from "cli-table3";
-import { defaultDatabase, drawSettings, type RunSettings, simulateSeed } from "../src/lab/simulator/index.ts";
+import { defaultDatabase, generateSettings, type RunSettings, simulateSeed } from "../src/lab/simulator/index.ts";
 
 const HEARTBEAT_MS = 100;
 const OPERATIONS_PER_SECOND = 50;
@@ -20,11 +20,11 @@ const calm = goalSettings(seconds * 1000);
 const members = wholeMembers(calm);
 const rows: readonly (readonly [string, (seed: string) => RunSettings])[] = [
   ["core: fixed load, no faults", () => calm],
-  ["core: fixed load with faults", (seed) => withFaults(calm, drawSettings(seed))],
-  ["core: random settings", (seed) => drawSettings(seed)],
+  ["core: fixed load with faults", (seed) => withFaults(calm, generateSettings(seed))],
+  ["core: random settings", (seed) => generateSettings(seed)],
   ["members: fixed load, no faults", () => members],
-  ["members: fixed load with faults", (seed) => withFaults(members, drawSettings(seed))],
-  ["members: random settings", (seed) => drawSettings(seed, { system: "members" })],
+  ["members: fixed load with faults", (seed) => withFaults(members, generateSettings(seed))],
+  ["members: random settings", (seed) => generateSettings(seed, { system: "members" })],
 ];
 
 const table = new Table({
@@ -89,7 +89,7 @@ function measure(seed: string, settings: (seed: string) => RunSettings): Measure
 /** Returns the settings of the reference cluster: no faults, and a message delay of 5 ms. */
 function goalSettings(safetyMs: number): RunSettings {
   const nodes = ["n1", "n2", "n3", "n4", "n5"];
-  const { process: drawn, clients } = drawSettings("1");
+  const { process: drawn, clients } = generateSettings("1");
   return {
     nodes,
     voters: nodes,

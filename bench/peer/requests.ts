@@ -1,7 +1,7 @@
 // The benchmark's requests, encoded before anything is measured.
 import { create, type DescMessage, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import * as pb from "../../src/protocol/etcd/proto/index.ts";
-import { prefixOf } from "../../src/protocol/http2/index.ts";
+import { messagePrefixOf } from "../../src/protocol/http2/index.ts";
 import { headersOf } from "./lean-client.ts";
 
 export const METHODS = {
@@ -19,7 +19,7 @@ const VALUE = new Uint8Array(VALUE_BYTES).fill(0x61);
 
 function request<Schema extends DescMessage>(schema: Schema, message: MessageInitShape<Schema>): Uint8Array {
   const bytes = toBinary(schema, create(schema, message));
-  return Buffer.concat([prefixOf(bytes), bytes]);
+  return Buffer.concat([messagePrefixOf(bytes), bytes]);
 }
 
 /** Returns the 16-byte key with the given number. */

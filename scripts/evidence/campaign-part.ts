@@ -1,7 +1,7 @@
 // Runs a batch of `keelson simulate` seeds as a measurement part: runs resumable shards, and merges their reports.
 import path from "node:path";
 import type { CampaignReport } from "../../src/lab/campaign/report.ts";
-import { unwanted } from "../../src/lab/simulator/index.ts";
+import { unwantedSituations } from "../../src/lab/simulator/index.ts";
 import type { Run } from "./blocks.ts";
 import { type Part, runCommand } from "./part.ts";
 
@@ -47,7 +47,8 @@ export function campaignPart(
 
 function findGaps({ coverage }: CampaignReport["totals"]): string[] {
   return Object.entries(coverage).flatMap(([name, times]) => {
-    if (unwanted.some((one) => one === name)) return times === 0 ? [] : [`${times.toLocaleString("en-US")} ${name}`];
+    if (unwantedSituations.some((one) => one === name))
+      return times === 0 ? [] : [`${times.toLocaleString("en-US")} ${name}`];
     return times === 0 ? [`never reached: ${name}`] : [];
   });
 }

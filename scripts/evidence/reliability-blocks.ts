@@ -1,6 +1,6 @@
 // The tables of docs/evidence/reliability.md.
 import assert from "node:assert/strict";
-import type { JoinSituation } from "../../src/lab/join/situations.ts";
+import type { JoinCounterName } from "../../src/lab/join/situations.ts";
 import { grouped, markdownTable, type Page } from "./blocks.ts";
 import type { Campaign } from "./campaign-part.ts";
 import type { Printed } from "./part.ts";
@@ -9,7 +9,7 @@ import type { ReliabilityResults } from "./reliability-parts.ts";
 
 const CAMPAIGNS = ["members", "full", "join", "core", "twice"] as const;
 const RUNS = ["exhaustive", "kills", "network", "soak", "unattended", "differential"] as const;
-const ANY_EXCLUSION = "runs with an exclusion" satisfies JoinSituation;
+const ANY_EXCLUSION = "runs with an exclusion" satisfies JoinCounterName;
 
 export const RELIABILITY_PAGE: Page<ReliabilityResults> = {
   name: "reliability",

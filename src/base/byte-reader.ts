@@ -1,5 +1,5 @@
 // Decodes records written by ByteWriter. It never throws, so it is safe for untrusted input.
-import type { Lengths } from "./byte-writer.ts";
+import type { LengthEncoding } from "./byte-writer.ts";
 import { isSameBytes, uint64, viewOf } from "./bytes.ts";
 import { decodeText, encodeText } from "./utf8.ts";
 
@@ -7,35 +7,35 @@ const NO_BYTES = new Uint8Array(0);
 
 /** After the first decoding error, every read returns zero or an empty value, and `wrong` describes the error. */
 export class ByteReader {
-  private readonly lengths: Lengths;
+  private readonly lengths: LengthEncoding;
   private readonly input: Uint8Array;
   /** Created lazily, because creating a DataView takes as long as decoding an entire put. */
   private view: DataView | undefined;
   private at = 0;
-  private _wrong: string | undefined;
+  private firstError: string | undefined;
 
-  constructor(bytes: Uint8Array, lengths: Lengths = "varint") {
+  constructor(bytes: Uint8Array, lengths: LengthEncoding = "varint") {
     this.lengths = lengths;
     this.input = bytes;
   }
 
   get wrong(): string | undefined {
-    return this._wrong;
+    return this.firstError;
   }
 
   /** The number of unread bytes, or 0 after an error. */
-  get left(): number {
+  get remainingBytes(): number {
     return this.input.length - this.at;
   }
 
   /** Whether the entire input has been read without an error. */
-  get isWhole(): boolean {
-    return this._wrong === undefined && this.left === 0;
+  get isFullyRead(): boolean {
+    return this.firstError === undefined && this.remainingBytes === 0;
   }
 
   /** Marks the input as invalid and skips the rest of it. Only the first error is kept. */
-  fail(wrong: string): 0 {
-    this._wrong ??= wrong;
+  fail(reason: string): 0 {
+    this.firstError ??= reason;
     this.at = this.input.length;
     return 0;
   }
@@ -59,22 +59,22 @@ export class ByteReader {
     for (let scale = 1; scale < 2 ** 56; scale *= 128) {
       const byte = this.uint8();
       value += (byte & 127) * scale;
-      if (byte < 128) return this.safe(value);
+      if (byte < 128) return this.checkSafeInteger(value);
     }
     return this.fail("a varint is too long");
   }
 
   uint32(): number {
-    return this.take(4) ? this.numbers.getUint32(this.at - 4, true) : 0;
+    return this.take(4) ? this.dataView.getUint32(this.at - 4, true) : 0;
   }
 
   /** An integer from 0 to 2^53 - 1. */
   uint64(): number {
-    return this.take(8) ? this.safe(uint64(this.numbers, this.at - 8)) : 0;
+    return this.take(8) ? this.checkSafeInteger(uint64(this.dataView, this.at - 8)) : 0;
   }
 
   int64(): bigint {
-    return this.take(8) ? this.numbers.getBigInt64(this.at - 8, true) : 0n;
+    return this.take(8) ? this.dataView.getBigInt64(this.at - 8, true) : 0n;
   }
 
   uint64AsBigInt(): bigint {
@@ -83,7 +83,7 @@ export class ByteReader {
 
   /** Reads any double, including NaN and the infinities. */
   float64(): number {
-    return this.take(8) ? this.numbers.getFloat64(this.at - 8, true) : 0;
+    return this.take(8) ? this.dataView.getFloat64(this.at - 8, true) : 0;
   }
 
   /** A float64 that is finite. */
@@ -94,7 +94,7 @@ export class ByteReader {
 
   /** A float64 that is an integer from 0 to 2^53 - 1. */
   integer(): number {
-    const value = this.safe(this.float64());
+    const value = this.checkSafeInteger(this.float64());
     // Convert to a small integer. V8 would box a double in each entry and message, and doubles are slow as indexes.
     return value < 2 ** 31 ? value | 0 : value;
   }
@@ -123,11 +123,11 @@ export class ByteReader {
   list<Element>(element: (index: number) => Element): Element[] {
     const count = this.count();
     const elements: Element[] = [];
-    while (elements.length < count && this._wrong === undefined) elements.push(element(elements.length));
+    while (elements.length < count && this.firstError === undefined) elements.push(element(elements.length));
     return elements;
   }
 
-  private get numbers(): DataView {
+  private get dataView(): DataView {
     this.view ??= viewOf(this.input);
     return this.view;
   }
@@ -143,7 +143,7 @@ export class ByteReader {
     return false;
   }
 
-  private safe(value: number): number {
+  private checkSafeInteger(value: number): number {
     return Number.isSafeInteger(value) && value >= 0
       ? value
       : this.fail("an integer is negative, fractional or too large");

@@ -7,7 +7,7 @@ import { encodeText } from "./utf8.ts";
  * How a format writes the length of a byte string, a text or a list: "varint" takes one byte up to 127, "uint32" always
  * four.
  */
-export type Lengths = "varint" | "uint32";
+export type LengthEncoding = "varint" | "uint32";
 
 /** Memory is allocated in blocks that grow up to about this size. */
 const BLOCK_BYTES_MAX = 64 * 1024;
@@ -16,7 +16,7 @@ const SHARED_BYTES_MIN = 8 * 1024;
 
 /** Builds records one after another. `finish` or `take` returns the current record and starts the next one. */
 export class ByteWriter {
-  private readonly lengths: Lengths;
+  private readonly lengths: LengthEncoding;
   private block: Uint8Array;
   private view: DataView;
   /** The current record consists of `pieces`, followed by the bytes of `block` between `from` and `at`. */
@@ -26,7 +26,7 @@ export class ByteWriter {
   private at = 0;
 
   /** `blockBytes` is the initial block size. Make it large enough for a typical record, to avoid copying. */
-  constructor(blockBytes: number, lengths: Lengths = "varint") {
+  constructor(blockBytes: number, lengths: LengthEncoding = "varint") {
     this.lengths = lengths;
     this.block = new Uint8Array(blockBytes);
     this.view = viewOf(this.block);

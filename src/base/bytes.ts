@@ -1,19 +1,19 @@
 // Byte array helpers. 64-bit fields are little-endian, and hold integers up to 2^53 - 1.
 
-const HIGH = 2 ** 32;
+const TWO_TO_32 = 2 ** 32;
 
 export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 export function setUint64(view: DataView, at: number, value: number): void {
-  view.setUint32(at, value % HIGH, true);
-  view.setUint32(at + 4, Math.floor(value / HIGH), true);
+  view.setUint32(at, value % TWO_TO_32, true);
+  view.setUint32(at + 4, Math.floor(value / TWO_TO_32), true);
 }
 
 /** Reads a 64-bit unsigned integer. With untrusted input, the result may exceed 2^53 - 1 and lose precision. */
 export function uint64(view: DataView, at: number): number {
-  return view.getUint32(at, true) + view.getUint32(at + 4, true) * HIGH;
+  return view.getUint32(at, true) + view.getUint32(at + 4, true) * TWO_TO_32;
 }
 
 export function isSameBytes(one: Uint8Array, other: Uint8Array): boolean {

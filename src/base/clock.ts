@@ -6,12 +6,12 @@ export interface Clock {
   now(): number;
   /** Milliseconds since 1970. It may jump in both directions. */
   wallMs(): number;
-  /** Calls `act` once, like setTimeout. */
-  after(ms: number, act: () => void): Timer;
-  /** Calls `act` repeatedly, like setInterval. */
-  every(ms: number, act: () => void): Timer;
-  /** Calls `act` after the events that have already arrived, like setImmediate. */
-  nextTurn(act: () => void): void;
+  /** Calls `callback` once, like setTimeout. */
+  after(ms: number, callback: () => void): Timer;
+  /** Calls `callback` repeatedly, like setInterval. */
+  every(ms: number, callback: () => void): Timer;
+  /** Calls `callback` after the events that have already arrived, like setImmediate. */
+  nextTurn(callback: () => void): void;
 }
 
 export interface Timer {

@@ -4,13 +4,13 @@ import { assert } from "./assert.ts";
 const POLYNOMIAL = 0x82f63b78;
 const STEP_BYTES = 16;
 /** One lookup table (slice) of 256 words for each of the 16 bytes in a step. */
-const TABLE = table();
+const TABLE = buildTable();
 /**
  * The input is copied into this buffer, which has a reusable DataView. For a typical store row, creating a new DataView
  * would take as long as computing the CRC.
  */
-const COPY = new Uint8Array(4096);
-const COPY_VIEW = new DataView(COPY.buffer);
+const SCRATCH = new Uint8Array(4096);
+const SCRATCH_VIEW = new DataView(SCRATCH.buffer);
 /** For fewer bytes, copying takes longer than it saves. */
 const COPIED_BYTES_MIN = 32;
 
@@ -21,33 +21,33 @@ export function crc32c(bytes: Uint8Array, { before = 0, from = 0, to = bytes.len
   let crc = ~before;
   let at = from;
   while (to - at >= COPIED_BYTES_MIN) {
-    const length = Math.min(to - at, COPY.length);
-    COPY.set(length === bytes.length ? bytes : bytes.subarray(at, at + length));
-    const stepped = length - (length % STEP_BYTES);
-    crc = updateFromCopy(crc, stepped);
-    at += stepped;
+    const length = Math.min(to - at, SCRATCH.length);
+    SCRATCH.set(length === bytes.length ? bytes : bytes.subarray(at, at + length));
+    const alignedLength = length - (length % STEP_BYTES);
+    crc = updateFromScratch(crc, alignedLength);
+    at += alignedLength;
   }
   for (; at < to; at++) crc = (words[(crc ^ (bytes[at] as number)) & 0xff] as number) ^ (crc >>> 8);
   return ~crc >>> 0;
 }
 
-/** Updates the CRC `before` with the first `length` bytes of `COPY`. `length` is a multiple of STEP_BYTES. */
-function updateFromCopy(before: number, length: number): number {
+/** Updates the CRC `before` with the first `length` bytes of `SCRATCH`. `length` is a multiple of STEP_BYTES. */
+function updateFromScratch(before: number, length: number): number {
   const words = TABLE;
-  const view = COPY_VIEW;
+  const view = SCRATCH_VIEW;
   let crc = before;
   for (let at = 0; at < length; at += STEP_BYTES) {
     crc =
-      fourBytes(words, 0, view.getInt32(at + 12, true)) ^
-      fourBytes(words, 4, view.getInt32(at + 8, true)) ^
-      fourBytes(words, 8, view.getInt32(at + 4, true)) ^
-      fourBytes(words, 12, view.getInt32(at, true) ^ crc);
+      lookUpFourBytes(words, 0, view.getInt32(at + 12, true)) ^
+      lookUpFourBytes(words, 4, view.getInt32(at + 8, true)) ^
+      lookUpFourBytes(words, 8, view.getInt32(at + 4, true)) ^
+      lookUpFourBytes(words, 12, view.getInt32(at, true) ^ crc);
   }
   return crc;
 }
 
 /** Looks up the bytes of `bits`, highest first, in four consecutive slices from `slice`, and XORs the results. */
-function fourBytes(words: Int32Array, slice: number, bits: number): number {
+function lookUpFourBytes(words: Int32Array, slice: number, bits: number): number {
   const first = slice << 8;
   return (
     (words[first + (bits >>> 24)] as number) ^
@@ -57,7 +57,7 @@ function fourBytes(words: Int32Array, slice: number, bits: number): number {
   );
 }
 
-function table(): Int32Array {
+function buildTable(): Int32Array {
   const words = new Int32Array(STEP_BYTES * 256);
   for (let value = 0; value < 256; value++) {
     let crc = value;

@@ -23,15 +23,15 @@ export class Heap<Item extends object> {
 
   push(item: Item): void {
     const items = this.items;
-    let place = items.push(item) - 1;
-    while (place > 0) {
-      const parent = (place - 1) >> 1;
-      const above = items[parent];
-      if (above === undefined || !this.isBefore(item, above)) break;
-      items[place] = above;
-      place = parent;
+    let index = items.push(item) - 1;
+    while (index > 0) {
+      const parent = (index - 1) >> 1;
+      const parentItem = items[parent];
+      if (parentItem === undefined || !this.isBefore(item, parentItem)) break;
+      items[index] = parentItem;
+      index = parent;
     }
-    items[place] = item;
+    items[index] = item;
   }
 
   /** Removes and returns the first item. */
@@ -45,20 +45,20 @@ export class Heap<Item extends object> {
   /** Replaces the root with `item`, and moves it down until the heap order is restored. */
   private siftDown(item: Item): void {
     const items = this.items;
-    let place = 0;
+    let index = 0;
     for (;;) {
-      let child = 2 * place + 1;
-      let below = items[child];
-      if (below === undefined) break;
+      let child = 2 * index + 1;
+      let childItem = items[child];
+      if (childItem === undefined) break;
       const right = items[child + 1];
-      if (right !== undefined && this.isBefore(right, below)) {
-        below = right;
+      if (right !== undefined && this.isBefore(right, childItem)) {
+        childItem = right;
         child++;
       }
-      if (!this.isBefore(below, item)) break;
-      items[place] = below;
-      place = child;
+      if (!this.isBefore(childItem, item)) break;
+      items[index] = childItem;
+      index = child;
     }
-    items[place] = item;
+    items[index] = item;
   }
 }

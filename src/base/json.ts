@@ -56,10 +56,10 @@ export function parseJsonInput(text: string, reviver?: Parameters<typeof JSON.pa
 export function* splitJsonRecords(text: string): Generator<{ readonly json: string; readonly line: number }> {
   const scanner = new Scanner(text);
   while (scanner.skipToRecord()) {
-    if (!scanner.takes("[")) yield scanner.readRecord();
-    else if (!scanner.takes("]")) {
+    if (!scanner.tryConsume("[")) yield scanner.readRecord();
+    else if (!scanner.tryConsume("]")) {
       do yield scanner.readRecord();
-      while (scanner.takes(","));
+      while (scanner.tryConsume(","));
       scanner.expect("]");
     }
   }
@@ -105,7 +105,7 @@ class Scanner {
 
   /** Skips the white space between records. Returns false at the end of the text. */
   skipToRecord(): boolean {
-    this.skips(UNICODE_SPACE);
+    this.trySkip(UNICODE_SPACE);
     return this.offset < this.text.length;
   }
 
@@ -129,25 +129,25 @@ class Scanner {
     do {
       if (closers.at(-1) === "}") this.skipName();
       const closer = this.beginValue({ depth: closers.length });
-      if (closer !== undefined && !this.takes(closer)) closers.push(closer);
-      else while (closers.length > 0 && !this.takes(",")) this.expect(closers.pop() ?? "");
+      if (closer !== undefined && !this.tryConsume(closer)) closers.push(closer);
+      else while (closers.length > 0 && !this.tryConsume(",")) this.expect(closers.pop() ?? "");
     } while (closers.length > 0);
   }
 
   /** Skips white space, and then `character` if it is next. */
-  takes(character: string): boolean {
-    if (this.text.charCodeAt(this.offset) <= 0x20) this.skips(SPACE);
+  tryConsume(character: string): boolean {
+    if (this.text.charCodeAt(this.offset) <= 0x20) this.trySkip(SPACE);
     if (this.text[this.offset] !== character) return false;
     this.offset += 1;
     return true;
   }
 
   expect(character: string): void {
-    if (!this.takes(character)) throw this.unexpected();
+    if (!this.tryConsume(character)) throw this.unexpected();
   }
 
   expectEnd(): void {
-    this.skips(SPACE);
+    this.trySkip(SPACE);
     if (this.offset < this.text.length) throw this.unexpected();
   }
 
@@ -161,22 +161,22 @@ class Scanner {
    * Skips a string or a literal. At an array or an object, skips only its bracket, and returns the one that closes it.
    */
   private beginValue({ depth }: { readonly depth: number }): string | undefined {
-    if (this.takes('"')) return void this.skipRestOfString();
-    const closer = this.takes("[") ? "]" : this.takes("{") ? "}" : undefined;
-    if (closer === undefined && !this.skips(LITERAL)) throw this.unexpected();
+    if (this.tryConsume('"')) return void this.skipRestOfString();
+    const closer = this.tryConsume("[") ? "]" : this.tryConsume("{") ? "}" : undefined;
+    if (closer === undefined && !this.trySkip(LITERAL)) throw this.unexpected();
     if (closer !== undefined && depth === JSON_DEPTH_MAX)
       throw new JsonError(this.text, this.offset - 1, { problem: `nested deeper than ${JSON_DEPTH_MAX}` });
     return closer;
   }
 
   private skipRestOfString(): void {
-    for (this.skips(UNESCAPED); this.text[this.offset] !== '"'; this.skips(UNESCAPED)) {
-      if (!this.skips(ESCAPE)) throw this.unexpected();
+    for (this.trySkip(UNESCAPED); this.text[this.offset] !== '"'; this.trySkip(UNESCAPED)) {
+      if (!this.trySkip(ESCAPE)) throw this.unexpected();
     }
     this.offset += 1;
   }
 
-  private skips(pattern: RegExp): boolean {
+  private trySkip(pattern: RegExp): boolean {
     pattern.lastIndex = this.offset;
     if (!pattern.test(this.text)) return false;
     this.offset = pattern.lastIndex;

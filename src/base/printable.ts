@@ -10,12 +10,14 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\
  * changes nothing.
  */
 export function printable(text: string): string {
-  return text.replace(UNPRINTABLE, escaped);
+  return text.replace(UNPRINTABLE, escapeCharacter);
 }
 
 /** Like `printable`, for text whose lines and tabs are part of its layout, such as a stack trace. */
 export function printableLines(text: string): string {
-  return text.replace(UNPRINTABLE, (character) => ("\n\t".includes(character) ? character : escaped(character)));
+  return text.replace(UNPRINTABLE, (character) =>
+    "\n\t".includes(character) ? character : escapeCharacter(character),
+  );
 }
 
 /**
@@ -34,6 +36,6 @@ export function printableCopy<Value>(value: Value, escapeText = printableLines):
   return copy(value) as Value;
 }
 
-function escaped(character: string): string {
+function escapeCharacter(character: string): string {
   return SHORT_ESCAPES[character] ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }

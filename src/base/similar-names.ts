@@ -8,11 +8,11 @@
 export function similarNames(name: string, known: Iterable<string>): readonly string[] {
   const wanted = normalized(name);
   const editsMax = Math.min(2, Math.floor(wanted.length / 3));
-  const close = [...known]
+  const candidates = [...known]
     .filter((one) => Math.abs(one.length - wanted.length) <= editsMax)
     .map((one) => ({ one, edits: editDistance(wanted, normalized(one)) }));
-  const fewest = Math.min(editsMax, ...close.map(({ edits }) => edits));
-  return close.filter(({ edits }) => edits === fewest).map(({ one }) => one);
+  const fewest = Math.min(editsMax, ...candidates.map(({ edits }) => edits));
+  return candidates.filter(({ edits }) => edits === fewest).map(({ one }) => one);
 }
 
 /** Returns an error message suffix such as "; did you mean a or b?", or "" if there are no names. */

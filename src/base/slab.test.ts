@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { Slab, unshared } from "./slab.ts";
+import { copyIfShared, Slab } from "./slab.ts";
 
 test("Slab allocates zero-filled arrays that never overlap", () => {
   const slab = new Slab();
@@ -16,6 +16,6 @@ test("Slab allocates zero-filled arrays that never overlap", () => {
 
 test("unshared returns a copy that does not retain the slab's block", () => {
   const bytes = new Slab().allocate(3).fill(7);
-  assert.deepEqual(unshared(bytes), bytes);
-  assert.equal(unshared(bytes).buffer.byteLength, 3);
+  assert.deepEqual(copyIfShared(bytes), bytes);
+  assert.equal(copyIfShared(bytes).buffer.byteLength, 3);
 });

@@ -21,6 +21,6 @@ export class Slab {
 }
 
 /** Copies `bytes` if it is part of a larger buffer, so that a long-lived reference doesn't retain a whole block. */
-export function unshared(bytes: Uint8Array): Uint8Array {
+export function copyIfShared(bytes: Uint8Array): Uint8Array {
   return bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes);
 }

@@ -4,7 +4,7 @@
 export type Steps<Result> = Generator<void, Result, void>;
 
 /** Runs all remaining steps synchronously, and returns the result. */
-export function finish<Result>(steps: Steps<Result>): Result {
+export function runAllSteps<Result>(steps: Steps<Result>): Result {
   let step = steps.next();
   while (step.done !== true) step = steps.next();
   return step.value;

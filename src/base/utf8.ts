@@ -34,10 +34,10 @@ export function decodeText(bytes: Uint8Array): string {
   let text = "";
   for (let at = 0; at < bytes.length; ) {
     const first = bytes[at++] ?? 0;
-    const more = first < 0x80 ? 0 : first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3;
-    let code = more === 0 ? first : first & (0x3f >> more);
-    for (let each = 0; each < more; each++) code = (code << 6) | ((bytes[at++] ?? 0) & 0x3f);
-    text += more === 0 ? String.fromCharCode(code) : String.fromCodePoint(Math.min(code, 0x10ffff));
+    const continuationBytes = first < 0x80 ? 0 : first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3;
+    let code = continuationBytes === 0 ? first : first & (0x3f >> continuationBytes);
+    for (let each = 0; each < continuationBytes; each++) code = (code << 6) | ((bytes[at++] ?? 0) & 0x3f);
+    text += continuationBytes === 0 ? String.fromCharCode(code) : String.fromCodePoint(Math.min(code, 0x10ffff));
   }
   return text;
 }

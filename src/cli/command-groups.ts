@@ -20,7 +20,7 @@ const SERVER_COMMANDS: readonly CommandEntry[] = [
   },
 ];
 
-const LABORATORY_COMMANDS: readonly CommandEntry[] = [
+const SIMULATION_COMMANDS: readonly CommandEntry[] = [
   {
     name: "simulate",
     summary: "run deterministic simulation tests with many random seeds",
@@ -123,6 +123,6 @@ const COURSE_COMMANDS: readonly CommandEntry[] = [
 /** The groups in the order of `keelson --help`. */
 export const COMMAND_GROUPS: readonly { readonly heading: string; readonly entries: readonly CommandEntry[] }[] = [
   { heading: "Database:", entries: [...SERVER_COMMANDS, ...DATABASE_COMMANDS] },
-  { heading: "Simulation and debugging:", entries: LABORATORY_COMMANDS },
+  { heading: "Simulation and debugging:", entries: SIMULATION_COMMANDS },
   { heading: "Course:", entries: COURSE_COMMANDS },
 ];

@@ -24,7 +24,7 @@ export async function programFor(words: readonly string[]): Promise<Command> {
       for (const warning of unexpandedPaths(command)) writeStderr(`keelson: warning: ${printable(warning)}\n`);
     });
   for (const { heading, entries } of COMMAND_GROUPS) await addCommands(program, { entries, words, heading });
-  prepare(program);
+  configureCommand(program);
   return program;
 }
 
@@ -38,11 +38,11 @@ async function addCommands(
   }: { readonly entries: readonly CommandEntry[]; readonly words: readonly string[]; readonly heading?: string },
 ): Promise<void> {
   for (const entry of entries) {
-    const asked = [entry.name, ...(entry.aliases ?? [])].includes(words[0] ?? "");
-    const command = asked ? await entry.load() : new Command(entry.name);
+    const isRequested = [entry.name, ...(entry.aliases ?? [])].includes(words[0] ?? "");
+    const command = isRequested ? await entry.load() : new Command(entry.name);
     command.summary(entry.summary);
     if (heading !== undefined) command.helpGroup(heading);
-    if (asked) await addCommands(command, { entries: entry.subcommands ?? [], words: words.slice(1) });
+    if (isRequested) await addCommands(command, { entries: entry.subcommands ?? [], words: words.slice(1) });
     parent.addCommand(command);
   }
 }
@@ -51,7 +51,7 @@ async function addCommands(
  * Configures `command` and its subcommands to throw instead of printing and exiting, and to scope flags by position:
  * `--replica` after `course log` belongs to `log`, not to `course`. A missing description defaults to the summary.
  */
-function prepare(command: Command): void {
+function configureCommand(command: Command): void {
   if (command.description() === "")
     command.description(`${command.summary().replace(/^./, (first) => first.toUpperCase())}.`);
   command.enablePositionalOptions();
@@ -60,5 +60,5 @@ function prepare(command: Command): void {
     if (error.exitCode === 0 || error.code === "commander.help") throw error;
     throw new ConfigError(usageError(error, command));
   });
-  for (const child of command.commands) prepare(child);
+  for (const child of command.commands) configureCommand(child);
 }

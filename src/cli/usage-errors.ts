@@ -3,7 +3,7 @@ import type { Command, CommanderError } from "commander";
 import { similarNames } from "../base/index.ts";
 
 /** Maps commands of etcdctl v2, etcdctl v3 and other databases to advice on what to use instead. */
-const FOREIGN_COMMANDS = byWord({
+const FOREIGN_COMMANDS = indexByWord({
   "use keelson put KEY VALUE": ["set", "write", "add", "insert", "update"],
   "use keelson get KEY": ["read", "cat", "show"],
   "use keelson del KEY, with --prefix for several keys": ["rm", "rmdir", "delete", "remove", "unset"],
@@ -34,7 +34,7 @@ const SYNONYMS: readonly (readonly string[])[] = [
 ];
 
 /** Maps flags of etcdctl v2 and other clients to the equivalent Keelson flag. */
-const UNSUPPORTED_FLAGS = byWord({
+const UNSUPPORTED_FLAGS = indexByWord({
   "--endpoints": ["--peers", "-C", "--host", "--port", "--url"],
   "--cacert": ["--ca-file", "--trusted-ca-file", "--ca"],
   "--cert": ["--cert-file"],
@@ -50,7 +50,7 @@ const UNSUPPORTED_FLAGS = byWord({
 });
 
 /** By command: advice for a timeout flag. --command-timeout limits each request, but not the wait of these commands. */
-const TIMEOUT_ADVICE = byWord({
+const TIMEOUT_ADVICE = indexByWord({
   "to limit the wait for the lock, use --timeout 30s": ["lock"],
   "this command has no time limit; stop it with Ctrl-C or SIGTERM": ["watch", "elect", "keep-alive"],
 });
@@ -104,8 +104,8 @@ function unknownCommand(word: string, command: Command): string {
   if (advice !== undefined) return `${problem}; ${advice}`;
   const names = command.commands.map((child) => child.name());
   const synonyms = names.filter((name) => SYNONYMS.some((group) => group.includes(word) && group.includes(name)));
-  const meant = synonyms.length > 0 ? synonyms : similarNames(word, names);
-  return `${problem}${suggestion(meant)}; allowed: ${names.join(", ")}`;
+  const suggestions = synonyms.length > 0 ? synonyms : similarNames(word, names);
+  return `${problem}${suggestion(suggestions)}; allowed: ${names.join(", ")}`;
 }
 
 function unknownOption(word: string, command: Command): string {
@@ -118,15 +118,15 @@ function unknownOption(word: string, command: Command): string {
     return `${problem}; flags go after the command: ${commandPath(next)} ... ${word}`;
   if (command.parent === null && MEMBER_FLAG.test(name))
     return `${problem}; to run a member: keelson serve ${word} ...`;
-  const foreign = flags.filter((flag) => flag === UNSUPPORTED_FLAGS.get(name));
-  const timeoutAdvice = foreign.includes("--command-timeout") ? TIMEOUT_ADVICE.get(command.name()) : undefined;
+  const equivalents = flags.filter((flag) => flag === UNSUPPORTED_FLAGS.get(name));
+  const timeoutAdvice = equivalents.includes("--command-timeout") ? TIMEOUT_ADVICE.get(command.name()) : undefined;
   if (timeoutAdvice !== undefined && !hasProgram(command)) return `${problem}; ${timeoutAdvice}`;
-  const meant = foreign.length > 0 ? foreign : similarNames(name.replace(/^-(?=[^-].{2})/, "--"), flags);
-  const dashes = DASH_ADVICE.get(command.name());
+  const suggestions = equivalents.length > 0 ? equivalents : similarNames(name.replace(/^-(?=[^-].{2})/, "--"), flags);
+  const dashAdvice = DASH_ADVICE.get(command.name());
   // In `put key -hello` and `lock job tar --format pax`, the word is an operand, even if it resembles a keelson flag.
-  const isOperand = meant.length === 0 || !word.startsWith("--") || hasProgram(command);
-  if (dashes !== undefined && isOperand) return `${problem}${suggestion(meant)}; ${dashes}`;
-  return `${problem}${suggestion(meant)}; allowed: ${flags.join(", ")}`;
+  const isOperand = suggestions.length === 0 || !word.startsWith("--") || hasProgram(command);
+  if (dashAdvice !== undefined && isOperand) return `${problem}${suggestion(suggestions)}; ${dashAdvice}`;
+  return `${problem}${suggestion(suggestions)}; allowed: ${flags.join(", ")}`;
 }
 
 /** Whether a second word precedes the first unknown flag of a command that can run a program. */
@@ -149,6 +149,8 @@ function commandPath(command: Command): string {
   return command.parent === null ? command.name() : `${commandPath(command.parent)} ${command.name()}`;
 }
 
-function byWord(wordsOf: Readonly<Record<string, readonly string[]>>): ReadonlyMap<string, string> {
-  return new Map(Object.entries(wordsOf).flatMap(([meaning, words]) => words.map((word) => [word, meaning] as const)));
+function indexByWord(wordsByAdvice: Readonly<Record<string, readonly string[]>>): ReadonlyMap<string, string> {
+  return new Map(
+    Object.entries(wordsByAdvice).flatMap(([meaning, words]) => words.map((word) => [word, meaning] as const)),
+  );
 }

@@ -13,13 +13,13 @@ import {
   type HttpResponse,
   requireUser,
   TokenExpiry,
-  tryJwtKeys,
+  validateJwtKeys,
 } from "../db/api/index.ts";
 import type { ReplicatedMember } from "../db/member/index.ts";
 import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
-import { hostIn } from "./config/values.ts";
-import { admit, type EndpointOptions, sendNotYet, serveEndpoint } from "./http/endpoints.ts";
+import { hostOfUrl } from "./config/values.ts";
+import { admit, type EndpointOptions, sendStillStarting, serveEndpoint } from "./http/endpoints.ts";
 import type { StartingMember } from "./http/health.ts";
 import type { Logger } from "./log/log.ts";
 import { countRpcs } from "./metrics/rpc-metrics.ts";
@@ -58,8 +58,8 @@ export async function openClientSide(
   options: ClientSideOptions,
   resources: AsyncDisposableStack,
 ): Promise<ClientSide> {
-  const repaired = (): void => options.repairs.count("certificate");
-  const security = resources.adopt(await Security.open(config, options.log, repaired), (opened) => opened.close());
+  const onRepaired = (): void => options.repairs.count("certificate");
+  const security = resources.adopt(await Security.open(config, options.log, onRepaired), (opened) => opened.close());
   const ports = await openPorts(config, security, resources, options.log);
   const monitoring = new Monitoring(config, { ...options, security });
   return { security, monitoring, api: new ClientApi({ ...options, config, ports, monitoring }) };
@@ -68,7 +68,7 @@ export async function openClientSide(
 /** Rejects with ServerConfigError if the keys of --auth-token=jwt can't sign or verify tokens. */
 export async function requireUsableJwt({ jwt }: Pick<ServerConfig, "jwt">): Promise<void> {
   if (jwt === undefined) return;
-  await tryJwtKeys(jwt).catch((error: Error) => {
+  await validateJwtKeys(jwt).catch((error: Error) => {
     throw new ServerConfigError(`--auth-token: ${error.message}`);
   });
 }
@@ -92,9 +92,9 @@ class ClientApi {
     this.#tokens = { jwt, tokenExpiry: ttlMs === undefined ? undefined : new TokenExpiry({ ttlMs }) };
     const rules = { cors, hosts: config.hostWhitelist, ownHosts: ownHosts(config), jsonGateway, ui };
     const admitHttp = (request: HttpRequest, response: HttpResponse): boolean => admit(rules, request, response);
-    const page: EndpointOptions["ui"] = ui === "off" ? undefined : (...exchange) => this.#servePage(...exchange);
+    const uiHandler: EndpointOptions["ui"] = ui === "off" ? undefined : (...exchange) => this.#servePage(...exchange);
     const rpcs = countRpcs(monitoring.metrics.registry, { extensive: config.extensiveMetrics });
-    const closed = reportClosed(log);
+    const closeObserver = closedConnectionLogger(log);
     const sharedBytes = Math.max(memoryBudget().bufferBytes, 2 * config.requestBytesMax);
     this.#server = new ApiServer({
       host: processHost,
@@ -109,7 +109,7 @@ class ClientApi {
       }),
       accessed: parts.accessed,
       certificateUser: (socket) => clientIdentity && certificateUser(socket, clientIdentity),
-      serveHttp: (request, response) => serveEndpoint(this.#endpoints(page), request, response),
+      serveHttp: (request, response) => serveEndpoint(this.#endpoints(uiHandler), request, response),
       admitHttp,
       observer: {
         ...rpcs,
@@ -117,17 +117,17 @@ class ClientApi {
           rpcs.handled(method, status, ms);
           monitoring.handled(method, status, ms);
         },
-        ...closed,
+        ...closeObserver,
       },
       streamsMax: config.concurrentStreamsMax,
       jsonCallsMax: config.jsonCallsMax,
     });
-    const onlyEndpoints = createHttpServer(
+    const metricsServer = createHttpServer(
       (request, response) =>
         admitHttp(request, response) ? serveEndpoint(this.#endpoints(undefined), request, response) : undefined,
-      closed,
+      closeObserver,
     );
-    ports.metrics.accept((socket) => onlyEndpoints.emit("connection", socket), reportRefusals(METRICS_FULL, parts));
+    ports.metrics.accept((socket) => metricsServer.emit("connection", socket), reportRefusals(METRICS_FULL, parts));
     ports.clients.accept((socket) => this.#server.accept(socket), reportRefusals(CLIENTS_FULL, parts));
   }
 
@@ -183,7 +183,7 @@ class ClientApi {
   async #servePage(url: URL, request: HttpRequest, response: HttpResponse): Promise<void> {
     const member = this.#member;
     const { view } = this.#parts.monitoring;
-    if (member === undefined || view === undefined) return sendNotYet(response, this.#starting);
+    if (member === undefined || view === undefined) return sendStillStarting(response, this.#starting);
     const requireSignIn = ({ headers }: HttpRequest) =>
       requireUser(headers, { member, host: processHost, ...this.#tokens });
     await serveUi({ view, requireUser: requireSignIn, accessed: this.#parts.accessed }, url, { request, response });
@@ -191,7 +191,7 @@ class ClientApi {
 }
 
 /** Logs the connections that this member closes. */
-function reportClosed(log: Logger): Pick<ClientObserver, "failed" | "closedUnread" | "closedUnfinished"> {
+function closedConnectionLogger(log: Logger): Pick<ClientObserver, "failed" | "closedUnread" | "closedUnfinished"> {
   return {
     failed(error, client) {
       const text = stackOf(error);
@@ -229,5 +229,5 @@ function reportRefusals(message: string, { log, monitoring }: ApiParts): Refusal
 
 /** Returns the host names that clients are expected to use for this member. */
 function ownHosts({ listenClientUrls, advertiseClientUrls }: ServerConfig): readonly string[] {
-  return [...listenClientUrls.map(({ host }) => host), ...advertiseClientUrls.map(hostIn)];
+  return [...listenClientUrls.map(({ host }) => host), ...advertiseClientUrls.map(hostOfUrl)];
 }

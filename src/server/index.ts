@@ -3,7 +3,7 @@
 export { ETCD_VERSION, preloadBcrypt } from "../db/api/index.ts";
 export { readBackupKeys } from "./backup/backup-keys.ts";
 export { type OfflineBackup, withOfflineBackup } from "./backup/offline-backup.ts";
-export { type Restored, readOrigin, restoreSnapshot } from "./backup/restore.ts";
+export { type RestoreResult, readOrigin, restoreSnapshot } from "./backup/restore.ts";
 export { holdsMember, readPosition } from "./backup/stopped-member.ts";
 export { ServerConfigError } from "./config/config-error.ts";
 export { flagsHelp } from "./config/help.ts";

@@ -17,13 +17,13 @@ import { ServerConfigError } from "./config/config-error.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { beginReading, dataLayout, lockData } from "./identity/index.ts";
 import type { Logger } from "./log/log.ts";
-import { askBy } from "./peers/index.ts";
+import { createPeerQuery } from "./peers/index.ts";
 import type { Peers } from "./peers/peers.ts";
 import { explainTooLarge, memoryBudget } from "./process/memory-limit.ts";
 import { notifyServiceManager } from "./process/service-manager.ts";
 import { type OpenedMember, openMember, type StartEvents } from "./start/index.ts";
 import { firstStartWarnings, type RecordedCluster, recordedCluster, restartWarnings } from "./start-warnings.ts";
-import { bootFileIn } from "./storage/boot-file.ts";
+import { createBootFile } from "./storage/boot-file.ts";
 import type { DataFiles } from "./storage/data-files.ts";
 import { nodeStorage } from "./storage/node-storage.ts";
 import { volumeSizeWarning } from "./storage/volume-size.ts";
@@ -87,9 +87,9 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
     await requireUsableJwt(config);
     const clientSide = await openClientSide(config, options, resources);
     const { api, monitoring, security } = clientSide;
-    const opened = { ...clientSide, log, events, resources };
+    const context = { ...clientSide, log, events, resources };
     events.starting?.((socket) => api.adopt(socket));
-    await claimDirectory(config, opened);
+    await claimDirectory(config, context);
     await checkVolumeSize(config, log);
     const {
       peers,
@@ -104,7 +104,7 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
         segmentBytes: options.segmentBytes,
       },
       log,
-      events: startEvents(config, opened),
+      events: startEvents(config, context),
       answerPage: (url) => monitoring.view?.answer(url),
       resources,
     });
@@ -115,7 +115,7 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
     };
     const isOnlyMember = files.recorded().members.every(({ id }) => id === bootstrapped.identity.memberId);
     // The boot file lets the leases of a single embedded member keep counting down while the member is stopped.
-    const bootFile = config.carriesLeases && isOnlyMember ? bootFileIn(dataLayout(config)) : undefined;
+    const bootFile = config.carriesLeases && isOnlyMember ? createBootFile(dataLayout(config)) : undefined;
     const running = startMember(
       { ...config, memory: memoryBudget() },
       processAsHost({ ...options, ...clientSide, storage: { ...files.storage, bootFile }, peers, onAssembled }),
@@ -131,7 +131,7 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
   }
 }
 
-interface Opened extends ClientSide {
+interface StartContext extends ClientSide {
   readonly log: Logger;
   readonly events: ServerEvents;
   /** Disposed when the start fails, or the member has stopped. */
@@ -139,12 +139,12 @@ interface Opened extends ClientSide {
 }
 
 /** Locks the data directory. If it contains an etcd member's data, converts that to Keelson's format. */
-async function claimDirectory(config: ServerConfig, { security, api, log, resources }: Opened): Promise<void> {
+async function claimDirectory(config: ServerConfig, { security, api, log, resources }: StartContext): Promise<void> {
   const layout = dataLayout(config);
   if (existsSync(layout.identity)) api.delayHandshakes(); // reading the data may take long
   resources.adopt(await lockData(layout), (lock) => lock.release());
   requireFinishedRestore(layout);
-  const ask = askBy({ ...security.peers, isNewcomer: true });
+  const ask = createPeerQuery({ ...security.peers, isNewcomer: true });
   const onCopying = (): void => api.reportStep("opening the data of an etcd member", { isLong: true });
   await importEtcdData(config, { layout, ask, log, onWaiting: onCopying });
 }
@@ -155,7 +155,7 @@ async function checkVolumeSize(config: ServerConfig, log: Logger): Promise<void>
   if (warning !== undefined) log.warn(warning);
 }
 
-function startEvents(config: ServerConfig, { monitoring, api, log, events }: Opened): StartEvents {
+function startEvents(config: ServerConfig, { monitoring, api, log, events }: StartContext): StartEvents {
   return {
     unidentified() {
       for (const warning of firstStartWarnings(config)) log.warn(warning);
@@ -164,15 +164,15 @@ function startEvents(config: ServerConfig, { monitoring, api, log, events }: Ope
     moved: (identity, members) => events.moved?.(recordedCluster(identity, members)),
     step(step, state) {
       api.reportStep(step, state);
-      monitoring.stepped(state);
+      monitoring.onStartupStep(state);
     },
     reading() {
       api.reportStep("opening its data", { isLong: false });
-      monitoring.stepped({ isLong: false });
+      monitoring.onStartupStep({ isLong: false });
       const layout = dataLayout(config);
-      const mark = beginReading(layout);
-      if (mark.wasInterrupted) log.warn({ store: layout.store }, INTERRUPTED_READING);
-      return mark.end;
+      const marker = beginReading(layout);
+      if (marker.wasInterrupted) log.warn({ store: layout.store }, INTERRUPTED_READING);
+      return marker.end;
     },
     roundTrip: (peer, seconds) => monitoring.metrics.roundTrip.observe({ To: peer }, seconds),
     repaired: (kind) => monitoring.observer.repaired?.(kind),
@@ -221,11 +221,11 @@ function processAsHost(parts: HostParts): MemberHost {
  */
 function supervise(
   running: RunningMember,
-  { api, monitoring, resources }: Omit<Opened, "log" | "events">,
+  { api, monitoring, resources }: Omit<StartContext, "log" | "events">,
 ): MemberServer {
-  const seconds = systemClock.every(1000, () => monitoring.endSecond());
+  const secondTimer = systemClock.every(1000, () => monitoring.endSecond());
   const shutDown = async (): Promise<void> => {
-    seconds.cancel();
+    secondTimer.cancel();
     api.stopListening();
     await running.stop();
     await Promise.race([resources.disposeAsync(), running.failed]); // a store that has failed never finishes closing
@@ -242,13 +242,13 @@ function supervise(
   return { exited, stop };
 }
 
-interface Started extends Pick<OpenedMember, "identity" | "start"> {
+interface StartSummary extends Pick<OpenedMember, "identity" | "start"> {
   readonly config: ServerConfig;
   readonly files: DataFiles;
   readonly replica: ReplicaView;
 }
 
-function logStart(log: Logger, { config, identity, start, files, replica }: Started): void {
+function logStart(log: Logger, { config, identity, start, files, replica }: StartSummary): void {
   const { recovered } = files;
   const isRestart = start === "restart";
   const ids = { member: idText(identity.memberId), cluster: idText(identity.clusterId) };

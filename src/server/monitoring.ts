@@ -31,7 +31,7 @@ type PeerStates = Pick<Peers, "statistics" | "activeForMs"> & { readonly hasRiva
 const NO_PEERS: PeerStates = { statistics: () => new Map(), activeForMs: () => undefined };
 
 /** A member that has finished starting, with the state of its web UI. */
-interface Observed {
+interface AttachedMember {
   readonly member: ReplicatedMember;
   readonly peers: PeerStates;
   readonly activity: Activity;
@@ -46,7 +46,7 @@ export class Monitoring {
   readonly observer: MemberObserver;
   readonly #config: ServerConfig;
   readonly #options: MonitoringOptions;
-  #observed: Observed | undefined;
+  #observed: AttachedMember | undefined;
   #waitCause: StepState["cause"];
 
   constructor(config: ServerConfig, options: MonitoringOptions) {
@@ -84,22 +84,22 @@ export class Monitoring {
   }
 
   /** Called when startup reaches a new step. */
-  stepped({ isLong, cause }: StepState): void {
+  onStartupStep({ isLong, cause }: StepState): void {
     this.#waitCause = isLong ? cause : undefined;
   }
 
   attach(member: ReplicatedMember, peers = NO_PEERS): void {
     const { security, version } = this.#options;
-    const page = { member, activity: new Activity(), recorder: new Recorder() };
+    const uiState = { member, activity: new Activity(), recorder: new Recorder() };
     const view = new ClusterView({
-      ...page,
+      ...uiState,
       config: this.#config,
       replica: member.replica,
       access: security.peers,
       version,
     });
     this.#waitCause = undefined;
-    this.#observed = { ...page, peers, view };
+    this.#observed = { ...uiState, peers, view };
     this.metrics.readFrom(() => sampleOf(member, peers));
   }
 

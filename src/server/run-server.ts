@@ -43,29 +43,34 @@ export async function runServer(
   configured: ServerConfig,
   { warnings, version, events, ownerGone, isEmbedded = false, logReader, isSharedWithOlderRelease }: RunOptions,
 ): Promise<number> {
-  const { config, warnings: ofLimits } = fitToLimits(configured);
+  const { config, warnings: limitWarnings } = fitToLimits(configured);
   const memberLog = openLog(config, logReader);
   const log = memberLog.logger;
-  for (const warning of [...warnings, ...ofLimits]) log.warn(warning);
+  for (const warning of [...warnings, ...limitWarnings]) log.warn(warning);
   writeLastLinesAtExit(memberLog);
-  exitAfterBug(config, log);
+  exitOnUncaughtException(config, log);
   const stopRequested = Promise.race(isEmbedded ? [ownerGone] : [firstSignal(log), ownerGone]);
   collectBuffers(memoryBudget().bufferBytes);
   const { droppedLines: droppedLogLines, accessed } = memberLog;
   const options = { log, droppedLogLines, accessed, repairs: new Repairs(), version, events, isSharedWithOlderRelease };
-  const start = isEmbedded ? startEmbeddedServer : startOwnServer;
-  const ending = await runAndRejoin(config, { files: NODE_FILES, log }, (sawLeader) =>
-    run(config, options, { start, stopRequested, sawLeader }),
+  const start = isEmbedded ? startEmbeddedServer : startStandaloneServer;
+  const exitReason = await runAndRejoin(config, { files: NODE_FILES, log }, (sawLeader) =>
+    runMember(config, options, { start, stopRequested, sawLeader }),
   );
   await memberLog.written();
-  return ending === "failed" ? 1 : 0;
+  return exitReason === "failed" ? 1 : 0;
 }
 
-async function startOwnServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
-  if (config.compactionUnderPressure === "off") return await startOrRead(config, options, { hasRoom: true });
+async function startStandaloneServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
+  if (config.compactionUnderPressure === "off")
+    return await startWithReadOnlyFallback(config, options, { hasRoom: true });
   const layout = dataLayout(config);
   const hasRoom = await reclaimDiskSpace(layout, options.log);
-  return await startOrRead(config, { ...options, segmentBytes: reducedSegmentBytes(layout) }, { hasRoom });
+  return await startWithReadOnlyFallback(
+    config,
+    { ...options, segmentBytes: reducedSegmentBytes(layout) },
+    { hasRoom },
+  );
 }
 
 /**
@@ -77,10 +82,12 @@ async function startEmbeddedServer(config: ServerConfig, options: StartOptions):
   const layout = dataLayout(config);
   await awaitUnlocked(layout, { waitMs: PREDECESSOR_MS });
   const hasRoom = await reclaimDiskSpace(layout, options.log);
-  return await (config.isAlone ? startOrRead(config, options, { hasRoom }) : startServer(config, options));
+  return await (config.isAlone
+    ? startWithReadOnlyFallback(config, options, { hasRoom })
+    : startServer(config, options));
 }
 
-async function startOrRead(
+async function startWithReadOnlyFallback(
   config: ServerConfig,
   options: StartOptions,
   { hasRoom }: { readonly hasRoom: boolean },
@@ -93,17 +100,17 @@ async function startOrRead(
   return await startReadOnlyServer(config, options);
 }
 
-interface Life {
+interface RunContext {
   readonly start: (config: ServerConfig, options: StartOptions) => Promise<MemberServer>;
   readonly stopRequested: Promise<void>;
   readonly sawLeader: () => void;
 }
 
 /** Runs one member. */
-async function run(
+async function runMember(
   config: ServerConfig,
   options: StartOptions,
-  { start, stopRequested, sawLeader }: Life,
+  { start, stopRequested, sawLeader }: RunContext,
 ): Promise<ExitReason | "stopped"> {
   const { log } = options;
   const events: ServerEvents = {
@@ -129,7 +136,7 @@ async function run(
   const reason = await Promise.race([stopRequested, server.exited, server.hasRoom ?? server.exited]);
   if (reason !== undefined && reason !== "has-room") return reason;
   await server.stop();
-  if (reason === "has-room") return run(config, options, { start, stopRequested, sawLeader });
+  if (reason === "has-room") return runMember(config, options, { start, stopRequested, sawLeader });
   log.info("stopped");
   return "stopped";
 }
@@ -148,7 +155,7 @@ function firstSignal(log: Logger): Promise<void> {
 }
 
 /** Logs an uncaught exception and exits. Node's default handler would block if standard error isn't read. */
-function exitAfterBug({ logOutputs }: ServerConfig, log: Logger): void {
+function exitOnUncaughtException({ logOutputs }: ServerConfig, log: Logger): void {
   process.on("uncaughtException", (error) => {
     const trace = stackOf(error);
     log.fatal({ error: trace }, "internal error, shutting down; please report it");

@@ -11,7 +11,7 @@ import { isLocalhost, unreachableUrls } from "./ports/reachability.ts";
  * waits for peers.
  */
 export function firstStartWarnings(config: ServerConfig): readonly string[] {
-  return [...loopbackListeners(config, config.initialAdvertisePeerUrls), ...missingJoinFlags(config)];
+  return [...loopbackWarnings(config, config.initialAdvertisePeerUrls), ...missingJoinFlags(config)];
 }
 
 type Identity = Pick<MemberIdentity, "memberId" | "firstMembers" | "foundMembers">;
@@ -48,10 +48,10 @@ export function restartWarnings(
   members: readonly ClusterMember[],
 ): readonly string[] {
   const { ownUrls, beganAndIsAlone } = recordedCluster(identity, members);
-  return [...loopbackListeners(config, ownUrls), ...(beganAndIsAlone ? ignoredJoinFlags(config) : [])];
+  return [...loopbackWarnings(config, ownUrls), ...(beganAndIsAlone ? ignoredJoinFlags(config) : [])];
 }
 
-function loopbackListeners(config: ServerConfig, peerUrls: readonly string[]): readonly string[] {
+function loopbackWarnings(config: ServerConfig, peerUrls: readonly string[]): readonly string[] {
   const kinds = [
     { flag: "--listen-peer-urls", listening: config.listenPeerUrls, advertised: peerUrls },
     { flag: "--listen-client-urls", listening: config.listenClientUrls, advertised: config.advertiseClientUrls },

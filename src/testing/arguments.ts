@@ -7,7 +7,7 @@ import type { CompleteSimulation, SimulationOptions } from "../lab/engine/simula
 import { CHAOS_KINDS } from "./chaos/chaos.ts";
 
 /** An operation that the test body has started and must await. */
-interface Unfinished {
+interface UnawaitedOperation {
   readonly complaint: string;
 }
 
@@ -36,13 +36,13 @@ export async function runChecked(
   run: CompleteSimulation,
   body: (sim: CompleteSimulation) => Promise<void> | void,
 ): Promise<void> {
-  const unfinished = new Set<Unfinished>();
+  const unfinished = new Set<UnawaitedOperation>();
   await body(checkedSimulation(run, unfinished));
-  for (const { complaint } of unfinished) throw new Error(`the test body returned before ${complaint}`);
+  for (const { complaint: description } of unfinished) throw new Error(`the test body returned before ${description}`);
 }
 
 /** The public part of a run, with checked arguments. Its methods also work when they are destructured. */
-function checkedSimulation(run: CompleteSimulation, unfinished: Set<Unfinished>): CompleteSimulation {
+function checkedSimulation(run: CompleteSimulation, unfinished: Set<UnawaitedOperation>): CompleteSimulation {
   return {
     app(name, main, options = {}) {
       checkName("an app", name);

@@ -4,7 +4,7 @@ import path from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** The folder of the sources, or of the bundled library. */
-const OWN_FOLDER = path.dirname(path.dirname(fileURLToPath(import.meta.url))) + path.sep;
+const KEELSON_FOLDER = path.dirname(path.dirname(fileURLToPath(import.meta.url))) + path.sep;
 /** Enough to get past the frames of Node and of a library. */
 const FRAMES_MAX = 100;
 
@@ -19,19 +19,19 @@ export function framesBelow(top: (...args: never[]) => unknown, countMax = FRAME
 }
 
 /** "file:///app/worker.ts:18:5" */
-export function placeOf(frame: string): string {
+export function locationOf(frame: string): string {
   return frame.replace(frame.endsWith(")") ? /^.*? \(|\)$/g : /^\s*at (async )?/, "");
 }
 
 /** Returns the path of a frame's file, or undefined if the frame has no file or belongs to Node.js. */
 export function fileOf(frame: string): string | undefined {
-  const file = /^(.+):\d+:\d+$/.exec(placeOf(frame))?.[1];
+  const file = /^(.+):\d+:\d+$/.exec(locationOf(frame))?.[1];
   if (file === undefined || file.startsWith("node:")) return undefined;
   return file.startsWith("file://") ? fileURLToPath(file) : file;
 }
 
-export function isOwnFile(file: string): boolean {
-  return file.startsWith(OWN_FOLDER) && !file.endsWith(".test.ts");
+export function isKeelsonFile(file: string): boolean {
+  return file.startsWith(KEELSON_FOLDER) && !file.endsWith(".test.ts");
 }
 
 /** The name of the installed package that a file belongs to. */
@@ -40,19 +40,22 @@ export function packageOf(file: string): string | undefined {
 }
 
 /** Whether a frame has a file, and is neither Node's nor Keelson's. */
-export function isOfProgram(frame: string): boolean {
+export function isApplicationFrame(frame: string): boolean {
   const file = fileOf(frame);
-  return file !== undefined && !isOwnFile(file);
+  return file !== undefined && !isKeelsonFile(file);
 }
 
 /** The innermost frame of the program's own code, or else of a library. */
-export function callerIn(frames: readonly string[]): string | undefined {
-  return frames.find((frame) => !frame.includes("node_modules") && isOfProgram(frame)) ?? frames.find(isOfProgram);
+export function findCallerFrame(frames: readonly string[]): string | undefined {
+  return (
+    frames.find((frame) => !frame.includes("node_modules") && isApplicationFrame(frame)) ??
+    frames.find(isApplicationFrame)
+  );
 }
 
-/** The line of `callerIn`, relative to the working directory: "src/worker.ts:18". */
-export function siteIn(frames: readonly string[]): string | undefined {
-  const frame = callerIn(frames) ?? "";
+/** The line of `findCallerFrame`, relative to the working directory: "src/worker.ts:18". */
+export function findCallSite(frames: readonly string[]): string | undefined {
+  const frame = findCallerFrame(frames) ?? "";
   const file = fileOf(frame);
   return file && `${path.relative("", file)}:${/(\d+):\d+\)?$/.exec(frame)?.[1]}`;
 }

@@ -7,7 +7,7 @@
 // and the last write of each app and method. Each comes with the next write, and with the reads that preceded both.
 import type { Access, Step } from "./calls/step.ts";
 
-export interface Named {
+export interface RelatedSteps {
   /** Sorted by relevance, highest first. */
   readonly steps: readonly Step[];
   /** A warning, set if the steps share only a number or a short word with the error, which may be a coincidence. */
@@ -27,7 +27,7 @@ const WORD_LETTERS_MIN = 4;
 /** The results of writes that had no effect. */
 const UNCHANGED = /^(a condition failed|deleted 0|skipped)$/;
 /** Matches numbers that the report itself adds to a step, such as key counts and options. */
-const OWN_NUMBERS = /\bdeleted \d+$|\b\d+ (keys|leases|more)\b| \(\w+( [\d.]+)?(, \w+( [\d.]+)?)*\) →/g;
+const REPORT_NUMBERS = /\bdeleted \d+$|\b\d+ (keys|leases|more)\b| \(\w+( [\d.]+)?(, \w+( [\d.]+)?)*\) →/g;
 
 /** The steps that mention a key or word, and predicates that classify steps as reads or writes of it. */
 interface Subject {
@@ -42,7 +42,7 @@ interface Subject {
  * Selects steps by the most specific name in the message: a key such as "jobs/7", then an ID, then a key that is a
  * plain word, and finally a number.
  */
-export function namedSteps(steps: readonly Step[], message: string): Named | undefined {
+export function findRelatedSteps(steps: readonly Step[], message: string): RelatedSteps | undefined {
   const keys = longestFirst(keysOf(steps)).filter((key) => /\p{L}/u.test(key) && containsWholeKey(key, message));
   const processes = new Set(steps.map(({ process }) => process));
   const words = longestFirst(new Set(wordsOf(message))).filter((word) => /[\d/]/.test(word) && !processes.has(word));
@@ -56,7 +56,7 @@ export function namedSteps(steps: readonly Step[], message: string): Named | und
   ];
   for (const rank of ranks) {
     const subjects = rank.filter(({ mentions }) => mentions.length > 0).slice(0, SUBJECTS_MAX);
-    const chosen = subjects.flatMap((subject) => thinned(steps, subject, NAMED_MAX / subjects.length));
+    const chosen = subjects.flatMap((subject) => selectSteps(steps, subject, NAMED_MAX / subjects.length));
     if (chosen.length > 0) return { steps: chosen, caveat: subjects.find(({ caveat }) => caveat)?.caveat };
   }
   return undefined;
@@ -98,7 +98,7 @@ function subjectOfKey(steps: readonly Step[], key: string): Subject {
     step.accesses?.some((access) => access.kind === kind && covers(access, key)) === true;
   const quoted = JSON.stringify(key);
   const isWrite = (step: Step): boolean =>
-    (step.accesses ? has(step, "write") : changesElsewhere(step)) && hasEffect(step);
+    (step.accesses ? has(step, "write") : mayHaveSideEffect(step)) && hasEffect(step);
   const isMention = (step: Step): boolean =>
     `${step.text} ${step.result}`.includes(quoted) ||
     has(step, "write") ||
@@ -130,11 +130,11 @@ function subjectOfWord(steps: readonly Step[], word: string): Subject {
   // The id "a1" is in "job-a1", but the number 4 isn't in "w-4".
   const pattern = new RegExp(`(?<![\\w.${isNumber(word) ? "-" : ""}])${escaped(word)}(?![\\w.-])`);
   const isMention = (step: Step): boolean => {
-    const words = `${step.text} → ${step.isFailed ? "" : (step.result ?? "")}`.replaceAll(OWN_NUMBERS, "");
+    const words = `${step.text} → ${step.isFailed ? "" : (step.result ?? "")}`.replaceAll(REPORT_NUMBERS, "");
     return step.process !== "test" && pattern.test(words);
   };
   const isWrite = (step: Step): boolean =>
-    (step.accesses?.some(({ kind }) => kind === "write") ?? changesElsewhere(step)) && hasEffect(step);
+    (step.accesses?.some(({ kind }) => kind === "write") ?? mayHaveSideEffect(step)) && hasEffect(step);
   return { mentions: steps.filter(isMention), isRead: (step) => !isWrite(step) && isMention(step), isWrite };
 }
 
@@ -149,9 +149,11 @@ function subjectsOfNumber(
   const words = wordsOf(message);
   const noun = words[words.indexOf(number) - 1]?.toLowerCase();
   const ending = new RegExp(`\\W${escaped(number)}$`);
-  const isMeant = (key: string): boolean =>
+  const isLikelyMatch = (key: string): boolean =>
     number.length >= ID_DIGITS_MIN || (noun !== undefined && key.toLowerCase().startsWith(noun));
-  return [...keysOf(steps)].filter((key) => ending.test(key) && isMeant(key)).map((key) => subjectOfKey(steps, key));
+  return [...keysOf(steps)]
+    .filter((key) => ending.test(key) && isLikelyMatch(key))
+    .map((key) => subjectOfKey(steps, key));
 }
 
 function covers({ key: from, rangeEnd }: Access, key: string): boolean {
@@ -161,7 +163,7 @@ function covers({ key: from, rangeEnd }: Access, key: string): boolean {
 /**
  * Whether a step without key accesses may change state. Any service method may, since read-only methods are unmarked.
  */
-function changesElsewhere({ kind, method = "", text }: Step): boolean {
+function mayHaveSideEffect({ kind, method = "", text }: Step): boolean {
   return kind === "acquire" || method.includes(".") || (method === "fetch" && !text.startsWith("GET "));
 }
 
@@ -169,7 +171,7 @@ function hasEffect({ result = "" }: Step): boolean {
   return !UNCHANGED.test(result);
 }
 
-function thinned(steps: readonly Step[], subject: Subject, countMax: number): readonly Step[] {
+function selectSteps(steps: readonly Step[], subject: Subject, countMax: number): readonly Step[] {
   const { mentions } = subject;
   const writes = mentions.filter(subject.isWrite);
   const reads = readsBefore(steps, subject);
@@ -197,10 +199,10 @@ function thinned(steps: readonly Step[], subject: Subject, countMax: number): re
  * Returns the index of the last write of each process and method. Rare methods are more informative, and come first.
  */
 function lastOfEachKind(writes: readonly Step[]): number[] {
-  const places = new Map(writes.map(({ process, method }, at) => [`${process} ${method}`, at]));
+  const lastIndexes = new Map(writes.map(({ process, method }, at) => [`${process} ${method}`, at]));
   const byMethod = Map.groupBy(writes, ({ method }) => method);
   const countAt = (at: number): number => byMethod.get(writes[at]?.method)?.length ?? 0;
-  return [...places.values()].sort((one, other) => countAt(one) - countAt(other) || other - one);
+  return [...lastIndexes.values()].sort((one, other) => countAt(one) - countAt(other) || other - one);
 }
 
 /** Maps each write to the last read that the same process made since its previous write. */

@@ -19,7 +19,7 @@ import { valueText } from "./calls/call-text.ts";
 import { observeClients } from "./calls/client-calls.ts";
 import type { Step } from "./calls/step.ts";
 import { type AimedFaults, Chaos, type ChaosPlan } from "./chaos/chaos.ts";
-import { framesBelow, siteIn } from "./frames.ts";
+import { findCallSite, framesBelow } from "./frames.ts";
 import { refuseForeignClients } from "./guards/foreign-clients.ts";
 import { refuseRealNetwork } from "./guards/real-network.ts";
 import { guardAgainstRealWork } from "./guards/real-work.ts";
@@ -77,7 +77,7 @@ export async function runProgram(
 
 class ProgramRun implements CompleteSimulation {
   readonly #run: SeedRun;
-  readonly #log = new CallLog((point) => this.#chaos.reached(point));
+  readonly #log = new CallLog((point) => this.#chaos.onPoint(point));
   readonly #connections: Connections;
   readonly #chaos: Chaos;
   readonly #apps: Apps;
@@ -96,9 +96,9 @@ class ProgramRun implements CompleteSimulation {
     const stack = new AsyncDisposableStack();
     const patches = stack.use(new Patches());
     stack.use(useEnvironment(this.#connections));
-    stack.use(redirectImports(patches, () => this.#apps.life?.modules));
+    stack.use(redirectImports(patches, () => this.#apps.currentApp?.modules));
     observeClients(patches, this.#log, this.#connections);
-    observeSharedLibraries(patches, (file) => this.#apps.life?.modules.has(file) === true);
+    observeSharedLibraries(patches, (file) => this.#apps.currentApp?.modules.has(file) === true);
     refuseRealNetwork(patches);
     refuseForeignClients(patches);
     simulatePoolWork(patches);
@@ -128,10 +128,10 @@ class ProgramRun implements CompleteSimulation {
 
   findings({ failure, virtualMs }: SeedResult): Omit<Outcome, keyof SeedResult | "plan"> {
     const { steps, sites, bodyNeedsHistory } = this.#log;
-    const { struck: aimed, periods, hasOverrun, hasCompacted } = this.#chaos;
+    const { injectedFaults: aimed, periods, hasOverrun, hasCompacted } = this.#chaos;
     if (failure !== undefined) {
       const { error, thrower = "test" } = failure;
-      const site = siteIn(String(Object(error).stack).match(/^\s+at .*/gm) ?? []);
+      const site = findCallSite(String(Object(error).stack).match(/^\s+at .*/gm) ?? []);
       steps.push({
         kind: "error",
         atMs: virtualMs,
@@ -168,7 +168,7 @@ class ProgramRun implements CompleteSimulation {
       sending: (wire) => this.#log.sending(wire),
     });
     for (const [method, send] of Object.entries<(...args: unknown[]) => unknown>(Object(remote)))
-      Reflect.set(remote, method, this.#recorded(`${name}.${method}`, send));
+      Reflect.set(remote, method, this.#withRecording(`${name}.${method}`, send));
     const server = this.#run.processes.find((each) => each.name === name)?.incarnation;
     if (server !== undefined && Object.keys(remote).includes("fetch"))
       this.#http.serve(server, (request) => Object(fake).fetch(request), unreliable);
@@ -185,7 +185,7 @@ class ProgramRun implements CompleteSimulation {
   }
 
   chaos(...args: Parameters<CompleteSimulation["chaos"]>): Promise<void> {
-    return this.#chaos.during(...args);
+    return this.#chaos.runFor(...args);
   }
 
   inflict(fault: Fault | Stop): void {
@@ -193,19 +193,19 @@ class ProgramRun implements CompleteSimulation {
     else this.#run.inflict(fault);
   }
 
-  #recorded(method: string, send: (...args: unknown[]) => unknown): typeof send {
+  #withRecording(method: string, send: (...args: unknown[]) => unknown): typeof send {
     const textOf = (result: unknown): string => (result === undefined ? "ok" : valueText(result));
     const call = (...args: unknown[]): unknown => {
       const caller = currentIncarnation();
       if (caller === undefined) return send(...args);
       const texts = args.map(valueText);
-      const words = {
+      const description = {
         method,
         text: `${method}(${texts.join(", ")})`,
         key: texts[0],
-        site: siteIn(framesBelow(call, 6)),
+        site: findCallSite(framesBelow(call, 6)),
       };
-      return this.#log.call(caller, words, { invoke: () => send(...args), textOf });
+      return this.#log.call(caller, description, { invoke: () => send(...args), textOf });
     };
     return call;
   }

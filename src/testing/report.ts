@@ -7,7 +7,7 @@ import type { Outcome } from "./program-run.ts";
 import { faultCountOf } from "./shrinking.ts";
 import { storyOf } from "./story.ts";
 
-interface Failed {
+interface FailedSeed {
   /** The run with all faults of the seed. */
   readonly first: Outcome;
   readonly shrunk: Outcome;
@@ -20,7 +20,7 @@ const TEXT_WIDTH_MAX = 72;
 const LISTED_MAX = 10;
 const LOADING_FLAG = /^--(import|require|(experimental-)?loader|conditions|env-file(-if-exists)?)(?==|$)/;
 
-export function failureReport(seed: number, { first, shrunk, traceFile }: Failed): Error {
+export function failureReport(seed: number, { first, shrunk, traceFile }: FailedSeed): Error {
   const error = shrunk.failure?.error;
   const [headline, ...details] = String(Object(error).message || errorText(error))
     .trimEnd()
@@ -31,13 +31,13 @@ export function failureReport(seed: number, { first, shrunk, traceFile }: Failed
     ...table(steps),
     ...details,
     ...(caveat === undefined ? [] : [caveat]),
-    ...faultCount(first, shrunk),
+    ...shrinkSummary(first, shrunk),
     ...(otherFaults.length > 0 ? ["Further faults, which may only have shifted the timing:"] : []),
     ...shortened(table(otherFaults)),
     `hash: ${shrunk.hash}`,
     traceFile === undefined ? `replay, with a trace: ${commandForSeed(seed)}` : traceAdvice(traceFile),
   ];
-  return new Error(textOf(lines), { cause: error });
+  return new Error(reportText(lines), { cause: error });
 }
 
 export function nondeterminismReport(seed: number, first: Outcome, second: Outcome): Error {
@@ -53,7 +53,7 @@ export function nondeterminismReport(seed: number, first: Outcome, second: Outco
     "A module that an app imports itself starts afresh in each run.",
   ];
   const failure = first.failure ?? second.failure;
-  return new Error(textOf(lines), failure && { cause: failure.error });
+  return new Error(reportText(lines), failure && { cause: failure.error });
 }
 
 /**
@@ -61,15 +61,15 @@ export function nondeterminismReport(seed: number, first: Outcome, second: Outco
  * call returned, because a call that started later may have caused it.
  */
 export function firstDifference(first: Outcome, second: Outcome): readonly string[] | undefined {
-  const beginning = (step?: Step): string => `${step?.atMs} ${step?.process} ${step?.text}`;
+  const startKey = (step?: Step): string => `${step?.atMs} ${step?.process} ${step?.text}`;
   let found: { atMs: number; steps: (Step | undefined)[] } | undefined;
   for (let at = 0; at < Math.max(first.steps.length, second.steps.length); at++) {
     const [one, other] = [first.steps[at], second.steps[at]];
-    const beginsAlike = beginning(one) === beginning(other);
-    if (beginsAlike && one?.result === other?.result) continue;
-    const atMs = Math.min(...[one, other].map((step) => (beginsAlike ? step?.endMs : step?.atMs) ?? Infinity));
+    const hasSameStart = startKey(one) === startKey(other);
+    if (hasSameStart && one?.result === other?.result) continue;
+    const atMs = Math.min(...[one, other].map((step) => (hasSameStart ? step?.endMs : step?.atMs) ?? Infinity));
     if (found === undefined || atMs < found.atMs) found = { atMs, steps: [one, other] };
-    if (!beginsAlike) break;
+    if (!hasSameStart) break;
   }
   return found?.steps.flatMap((step) => (step === undefined ? "  (no more steps)" : table([step])));
 }
@@ -82,7 +82,7 @@ export function coverageNote(seeds: number, sites: readonly string[]): string {
 /**
  * Escapes control characters, because keys and errors come from the application. Removes the colors of assertion diffs.
  */
-function textOf(lines: readonly string[]): string {
+function reportText(lines: readonly string[]): string {
   return printableLines(lines.join("\n")).replaceAll(/\\u001b\[[\d;]*m/g, "");
 }
 
@@ -117,9 +117,9 @@ export function traceAdvice(file: string): string {
 /** The command that runs the current test with one seed. Vitest and Jest don't expose the file, so all tests run. */
 export function commandForSeed(
   seed: number,
-  started: Pick<NodeJS.Process, "env" | "argv" | "execArgv"> = process,
+  testProcess: Pick<NodeJS.Process, "env" | "argv" | "execArgv"> = process,
 ): string {
-  return `KEELSON_SEED=${seed} ${testCommand(started)}`;
+  return `KEELSON_SEED=${seed} ${testCommand(testProcess)}`;
 }
 
 function testCommand({ env, argv, execArgv }: Pick<NodeJS.Process, "env" | "argv" | "execArgv">): string {
@@ -155,11 +155,13 @@ function timeText(ms: number): string {
   return `${(ms / 1000).toFixed(3)} s`;
 }
 
-function faultCount(first: Outcome, shrunk: Outcome): string[] {
-  const [drawn, kept] = [first, shrunk].map(faultCountOf);
-  if (drawn === 0) return [];
+function shrinkSummary(first: Outcome, shrunk: Outcome): string[] {
+  const [injected, kept] = [first, shrunk].map(faultCountOf);
+  if (injected === 0) return [];
   return [
-    kept === 0 ? "The test also fails when sim.chaos injects no faults." : `Shrinking kept ${kept} of ${drawn} faults.`,
+    kept === 0
+      ? "The test also fails when sim.chaos injects no faults."
+      : `Shrinking kept ${kept} of ${injected} faults.`,
   ];
 }
 

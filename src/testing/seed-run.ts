@@ -14,23 +14,23 @@ export async function runOnce(test: Test, plan: Plan, observers?: Observers): Pr
 }
 
 /** Runs a plan. Faults should affect only apps, so if one affects the test body, reruns the seed without that kind. */
-export async function runSparingBody(test: Test, plan: Plan, observers: Observers): Promise<Outcome> {
+export async function runWithFallbacks(test: Test, plan: Plan, observers: Observers): Promise<Outcome> {
   const outcome = await runOnce(test, plan, observers);
   if (outcome.lacksHistory) {
     warnOnce(
       "keelson/testing: the test body reads key history",
       () => ", so seeds that compacted it ran again without that fault",
     );
-    return await runSparingBody(test, { ...plan, withoutCompaction: true }, observers);
+    return await runWithFallbacks(test, { ...plan, withoutCompaction: true }, observers);
   }
   if (!(await failsByOverrun(test, outcome))) return outcome;
-  const punctual = await runSparingBody(test, { ...plan, overrun: "never" }, observers);
-  if (punctual.failure === undefined)
+  const withoutOverrun = await runWithFallbacks(test, { ...plan, overrun: "never" }, observers);
+  if (withoutOverrun.failure === undefined)
     warnOnce(
       "keelson/testing: the test fails if sim.chaos runs longer than requested",
       () => ", so outages that outlast its longest TTL weren't tested; raise the duration to twice that TTL",
     );
-  return punctual;
+  return withoutOverrun;
 }
 
 /** Whether a test depends on the duration of `chaos`, so that a longer duration fails it even without faults. */

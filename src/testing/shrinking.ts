@@ -5,7 +5,7 @@ import type { Outcome, Plan } from "./program-run.ts";
 type Run = (plan: Plan) => Promise<Outcome>;
 
 /** How many timing variations to try without faults, and with each single kind of fault. */
-const VARIATIONS = { calm: 6, perKind: 2 };
+const VARIATIONS = { faultFree: 6, perKind: 2 };
 /** The event budget for all shrinking runs. A real-time limit would make the result nondeterministic. */
 const EVENTS_MAX = 4_000_000;
 
@@ -14,17 +14,17 @@ const EVENTS_MAX = 4_000_000;
  * to need whichever fault happened to trigger it. This therefore first tries other timings without faults. It then
  * removes faults and, if several remain, tries runs with a single kind of fault.
  */
-export async function shrink(failed: Outcome, unlimited: Run): Promise<Outcome> {
+export async function shrink(failed: Outcome, runWithoutBudget: Run): Promise<Outcome> {
   if (faultCountOf(failed) === 0) return failed;
   let eventsLeft = EVENTS_MAX;
   const run: Run = async (plan) => {
     if (eventsLeft <= 0) return { ...failed, failure: undefined };
-    const outcome = await unlimited(plan);
+    const outcome = await runWithoutBudget(plan);
     eventsLeft -= outcome.events;
     return outcome;
   };
   const untimed = { ...failed.plan, withoutTimedFaults: true };
-  for (let variation = 0; variation < VARIATIONS.calm; variation++) {
+  for (let variation = 0; variation < VARIATIONS.faultFree; variation++) {
     const outcome = await run({ ...untimed, variation, aimed: new Map() });
     if (isSameFailure(outcome, failed)) return outcome;
   }

@@ -5,11 +5,11 @@ import { isSameFailure } from "../lab/engine/index.ts";
 import type { CompleteSimulation, SimulationOptions, SimulationResult } from "../lab/engine/simulation/index.ts";
 import { checkSimulateArguments, seedToReplay } from "./arguments.ts";
 import { sharedLibraries } from "./guards/shared-libraries.ts";
-import { mentioningCopies, warnOfCopies } from "./modules/copies.ts";
+import { warnOfCopies, withCopiesNote } from "./modules/copies.ts";
 import { ModuleFiles } from "./modules/module-files.ts";
 import { type Outcome, runProgram, type Test } from "./program-run.ts";
 import { coverageNote, failureReport, firstDifference, nondeterminismReport, traceAdvice } from "./report.ts";
-import { runOnce, runSparingBody } from "./seed-run.ts";
+import { runOnce, runWithFallbacks } from "./seed-run.ts";
 import { shrink } from "./shrinking.ts";
 import { writeTrace } from "./trace-file.ts";
 
@@ -41,8 +41,8 @@ export async function simulate(
   const sites = new Map<string, boolean>();
   let hasChaos = false;
   for (let seed = from; seed < from + count; seed++) {
-    const outcome = await passSeed(test, seed, { isFirst: seed === from, isTraced: replayed !== undefined });
-    for (const [site, isStruck] of outcome.sites) sites.set(site, isStruck || sites.get(site) === true);
+    const outcome = await runSeedOrThrow(test, seed, { isFirst: seed === from, isTraced: replayed !== undefined });
+    for (const [site, hadFault] of outcome.sites) sites.set(site, hadFault || sites.get(site) === true);
     hasChaos ||= outcome.hasChaos;
     onSeed?.({ seed, hash: outcome.hash, virtualMs: outcome.virtualMs });
   }
@@ -56,16 +56,16 @@ export async function simulate(
  * Runs one seed, and returns its outcome if it passes. Otherwise shrinks the failure, and throws its report. The first
  * seed and any failing seed are also checked for determinism.
  */
-async function passSeed(
+async function runSeedOrThrow(
   test: Test,
   seed: number,
   { isFirst, isTraced }: { isFirst: boolean; isTraced: boolean },
 ): Promise<Outcome> {
-  let first = await runSparingBody(test, { seed }, { isGuarded: isFirst });
-  if (isFirst || first.failure !== undefined) first = await checkRepeats(test, first);
+  let first = await runWithFallbacks(test, { seed }, { isGuarded: isFirst });
+  if (isFirst || first.failure !== undefined) first = await checkDeterminism(test, first);
   const shrunk = first.failure === undefined ? undefined : await shrink(first, (plan) => runProgram(test, plan));
   const traceFile = isTraced ? await writeTrace(test, shrunk ?? first) : undefined;
-  if (shrunk !== undefined) throw mentioningCopies(failureReport(seed, { first, shrunk, traceFile }), test.files);
+  if (shrunk !== undefined) throw withCopiesNote(failureReport(seed, { first, shrunk, traceFile }), test.files);
   if (traceFile !== undefined) process.stderr.write(`seed ${seed} passes\n${traceAdvice(traceFile)}\n`);
   return first;
 }
@@ -74,15 +74,15 @@ async function passSeed(
  * Checks determinism by repeating a run. Returns the outcome to report, preferring a failure. Throws if the runs
  * differ, unless the cause is a library that keeps random state between runs (guards/shared-libraries.ts).
  */
-async function checkRepeats(test: Test, first: Outcome): Promise<Outcome> {
+async function checkDeterminism(test: Test, first: Outcome): Promise<Outcome> {
   const { plan } = first;
   const second = await runOnce(test, plan, { isGuarded: true });
   if (second.hash === first.hash && second.virtualMs === first.virtualMs && isSameFailure(first, second)) return first;
-  const { drawing, unseeded } = sharedLibraries;
-  if (drawing.size > unseeded.size) {
+  const { randomConsumers, unseeded } = sharedLibraries;
+  if (randomConsumers.size > unseeded.size) {
     // Some shared libraries have used seeded random bytes. Give them real random bytes from now on, and try again.
-    for (const library of drawing) unseeded.add(library);
-    return await checkRepeats(test, first.failure ? first : await runOnce(test, plan));
+    for (const library of randomConsumers) unseeded.add(library);
+    return await checkDeterminism(test, first.failure ? first : await runOnce(test, plan));
   }
   const difference = firstDifference(first, second) ?? [];
   const isAlike = first.virtualMs === second.virtualMs && isSameFailure(first, second);

@@ -3,7 +3,7 @@
 // If the message has no name, the report shows calls that contain a number from the message, calls made around a
 // fault, or a lost update. If there are none of these, it shows no calls.
 import { isSlowCall, OPERATOR, type Step } from "./calls/step.ts";
-import { type Named, namedSteps, wordsOf } from "./named-steps.ts";
+import { findRelatedSteps, type RelatedSteps, wordsOf } from "./named-steps.ts";
 
 export interface Story {
   /** In order of time. The last one is the error. */
@@ -22,7 +22,7 @@ interface Run {
   readonly last: readonly Step[];
 }
 
-interface Choice extends Pick<Story, "caveat"> {
+interface StepSelection extends Pick<Story, "caveat"> {
   /** Sorted by relevance, highest first. */
   readonly chosen: readonly Step[];
 }
@@ -39,11 +39,11 @@ export function storyOf({ steps: all }: { readonly steps: readonly Step[] }): St
   const faults = all.filter(({ kind }) => kind === "fault");
   const steps = all.filter(({ kind }) => kind !== "fault" && kind !== "error");
   const message = error.text.replace(/^throws (\w*Error: )?/, "");
-  const named = namedSteps(steps, message);
-  const last = error.process === "test" ? [] : leadingTo(steps, error);
+  const named = findRelatedSteps(steps, message);
+  const last = error.process === "test" ? [] : stepsBeforeError(steps, error);
   const { chosen, caveat } = named
-    ? aroundNamed({ steps, faults, last }, named)
-    : withoutName({ steps, faults, last }, message);
+    ? selectByName({ steps, faults, last }, named)
+    : selectByHeuristics({ steps, faults, last }, message);
   const shown = new Set([...new Set(chosen)].slice(0, STEPS_MAX));
   return {
     steps: [...all.filter((step) => shown.has(step)), error],
@@ -52,9 +52,9 @@ export function storyOf({ steps: all }: { readonly steps: readonly Step[] }): St
   };
 }
 
-function aroundNamed({ steps, faults, last }: Run, { steps: named, caveat }: Named): Choice {
+function selectByName({ steps, faults, last }: Run, { steps: named, caveat }: RelatedSteps): StepSelection {
   const causes = faults.filter(
-    (fault) => consequences(steps, fault).length > 0 || named.some((step) => meets(step, fault)),
+    (fault) => consequences(steps, fault).length > 0 || named.some((step) => mayBeAffectedBy(step, fault)),
   );
   const chosen = [
     ...named,
@@ -67,10 +67,10 @@ function aroundNamed({ steps, faults, last }: Run, { steps: named, caveat }: Nam
   return { chosen, caveat };
 }
 
-function withoutName({ steps, faults, last }: Run, message: string): Choice {
+function selectByHeuristics({ steps, faults, last }: Run, message: string): StepSelection {
   const race = lostUpdate(steps);
   const causes = faults.filter((fault) => {
-    if (consequences(steps, fault).length > 0 || race.some((step) => meets(step, fault))) return true;
+    if (consequences(steps, fault).length > 0 || race.some((step) => mayBeAffectedBy(step, fault))) return true;
     return race.length === 0 && fault.process !== OPERATOR && !/^m\d$/.test(fault.process);
   });
   const lastOfApps = wordsOf(message).flatMap(
@@ -84,7 +84,9 @@ function withoutName({ steps, faults, last }: Run, message: string): Choice {
   const chosen = [
     ...last,
     ...guesses.flatMap((guess) => guess.steps),
-    ...[consequences, lockChanges, surroundings].flatMap((near) => causes.flatMap((fault) => near(steps, fault))),
+    ...[consequences, lockChanges, surroundings].flatMap((findSteps) =>
+      causes.flatMap((fault) => findSteps(steps, fault)),
+    ),
   ];
   if (guesses.length > 0)
     return {
@@ -124,7 +126,7 @@ function isDuring({ atMs, endMs = atMs }: Step, fault: Step, slackMs = 0): boole
 /**
  * Whether a fault may have affected a step. A fault in another process affects only slow calls and serializable reads.
  */
-function meets(step: Step, fault: Step): boolean {
+function mayBeAffectedBy(step: Step, fault: Step): boolean {
   if (step.process === fault.process)
     return isDuring({ ...step, endMs: (step.endMs ?? step.atMs) + AFTERMATH_MS }, fault, AFTERMATH_MS);
   return isDuring(step, fault) && (isSlowCall(step) || step.isSerializable === true);
@@ -132,10 +134,10 @@ function meets(step: Step, fault: Step): boolean {
 
 /** The first calls that failed or may have been stale, and locks that were lost. */
 function consequences(steps: readonly Step[], fault: Step): Step[] {
-  const isOfApp = steps.some(({ process }) => process === fault.process);
+  const isAppFault = steps.some(({ process }) => process === fault.process);
   const isAffected = ({ process, kind, isFailed, isCompacted, isSerializable }: Step): boolean => {
     if (fault.process === OPERATOR) return isCompacted === true;
-    if (isOfApp) return process === fault.process && (isFailed === true || kind === "loss");
+    if (isAppFault) return process === fault.process && (isFailed === true || kind === "loss");
     return isFailed === true || kind === "loss" || isSerializable === true;
   };
   return steps
@@ -164,14 +166,14 @@ function readBefore(steps: readonly Step[], step: Step): Step[] {
 /** Returns the target's steps just before and after a fault, and the steps of other processes during the fault. */
 function surroundings(steps: readonly Step[], fault: Step): Step[] {
   const { target, atMs } = fault;
-  const acts = steps.filter(
+  const actions = steps.filter(
     (step) =>
       step !== target && (step.kind === "call" || step.kind === "event") && !/^(lock|release)$/.test(step.method ?? ""),
   );
-  const own = acts.filter(({ process }) => process === fault.process);
+  const own = actions.filter(({ process }) => process === fault.process);
   if (own.length === 0) return [];
   const endMs = target?.isFailed ? (target.endMs ?? atMs) : (fault.endMs ?? atMs);
-  const meanwhile = acts.filter((step) => step.atMs > atMs && step.atMs < endMs);
+  const meanwhile = actions.filter((step) => step.atMs > atMs && step.atMs < endMs);
   const sameKey = meanwhile.filter(({ key }) => key !== undefined && key === target?.key);
   return [
     ...own.filter((step) => step.atMs <= atMs).slice(-1),
@@ -185,6 +187,6 @@ function surroundings(steps: readonly Step[], fault: Step): Step[] {
 }
 
 /** The last steps of the app that threw, or the last calls of the service that did. */
-function leadingTo(steps: readonly Step[], { process }: Step): Step[] {
+function stepsBeforeError(steps: readonly Step[], { process }: Step): Step[] {
   return steps.filter((step) => step.process === process || step.method?.startsWith(`${process}.`)).slice(-3);
 }

@@ -68,7 +68,7 @@ function generateInput(prng: Prng, { hasTypo }: { readonly hasTypo: boolean }): 
 function ourRequest(input: string): JsonValue | undefined {
   const reader = new TxnReader();
   try {
-    for (const line of input.split("\n")) reader.take(line);
+    for (const line of input.split("\n")) reader.addLine(line);
     return toJson(TxnRequestSchema, create(TxnRequestSchema, reader.request()));
   } catch (error) {
     if (error instanceof ConfigError) return undefined;

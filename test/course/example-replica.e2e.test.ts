@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
-import type { JudgedStep } from "../../src/course/steps/index.ts";
+import type { CompletedStep } from "../../src/course/steps/index.ts";
 import { ROOT } from "../support/repository.ts";
 import { runKeelson } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
@@ -27,7 +27,7 @@ describe("the example replica", { concurrency: 2, timeout: TIMEOUT_MS }, () => {
   test("the example replica fails no step, and stays within the macOS datagram size limit", async () => {
     const cwd = temporaryDirectory();
     const stdout = await course(["steps", "--report=json=report.json"], cwd);
-    const steps: JudgedStep[] = JSON.parse(readFileSync(path.join(cwd, "report.json"), "utf8")).steps;
+    const steps: CompletedStep[] = JSON.parse(readFileSync(path.join(cwd, "report.json"), "utf8")).steps;
     // On a busy machine, timing-dependent scenarios may not occur.
     assert.ok(steps.filter(({ verdict }) => verdict === "passed").length > steps.length / 2, stdout);
     const sizes = globSync(path.join(cwd, "runs/*/*/trace.jsonl")).flatMap(

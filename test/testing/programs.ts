@@ -4,7 +4,7 @@ import path from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Simulation } from "../../src/testing/index.ts";
 import { ModuleFiles } from "../../src/testing/modules/module-files.ts";
-import { runSparingBody } from "../../src/testing/seed-run.ts";
+import { runWithFallbacks } from "../../src/testing/seed-run.ts";
 
 interface Program {
   readonly name: string;
@@ -29,7 +29,7 @@ export const PROGRAMS: readonly Program[] = await Promise.all(
 export async function* failingSeeds({ name, scenario }: Program, seeds: number): AsyncGenerator<number> {
   const test = { body: (sim: Simulation) => scenario(sim, false), limitMs: undefined, files: new ModuleFiles() };
   for (let seed = 1; seed <= seeds; seed++) {
-    const { failure } = await runSparingBody(test, { seed }, {});
+    const { failure } = await runWithFallbacks(test, { seed }, {});
     if (failure === undefined) continue;
     if (!String(failure.error).includes("BUG:")) throw new Error(`${name}, seed ${seed}`, { cause: failure.error });
     yield seed;

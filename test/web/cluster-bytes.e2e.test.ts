@@ -5,8 +5,8 @@ import { Prng } from "../../src/base/index.ts";
 import { type Bytes, bytesOf } from "../../web/cluster/bytes.ts";
 import { changesBetween } from "../../web/cluster/keys/difference.ts";
 import { bytesOfDraft, draftOf } from "../../web/cluster/keys/draft.ts";
-import { nameOf, unescaped } from "../../web/cluster/keys/escapes.ts";
-import { fieldsOf, indentedJson } from "../../web/cluster/keys/json.ts";
+import { formatKey, unescaped } from "../../web/cluster/keys/escapes.ts";
+import { flattenJson, indentedJson } from "../../web/cluster/keys/json.ts";
 import { generatedValue } from "./generated-values.ts";
 
 function forSeeds(check: (random: Prng) => void): void {
@@ -41,12 +41,12 @@ test("a new line in a CRLF value ends with CRLF", () => {
 });
 
 test("a displayed key name has no invisible characters, and unescapes to the original key", () => {
-  assert.equal(nameOf("bin/tenant/\x00\x01"), "bin/tenant/\\x00\\x01");
-  assert.equal(nameOf(`${bytesOf("é\u202e")}\\ `), "é\\xe2\\x80\\xae\\\\\\x20");
+  assert.equal(formatKey("bin/tenant/\x00\x01"), "bin/tenant/\\x00\\x01");
+  assert.equal(formatKey(`${bytesOf("é\u202e")}\\ `), "é\\xe2\\x80\\xae\\\\\\x20");
   forSeeds((random) => {
     const key = generatedValue(random);
-    assert.equal(unescaped(nameOf(key)), key);
-    assert.doesNotMatch(nameOf(key), /[\p{Cc}\p{Cf}]|^ | $/u);
+    assert.equal(unescaped(formatKey(key)), key);
+    assert.doesNotMatch(formatKey(key), /[\p{Cc}\p{Cf}]|^ | $/u);
   });
 });
 
@@ -83,7 +83,7 @@ test("indentedJson preserves numbers, duplicate names and member order", () => {
     const tokens = generatedTokens(random);
     const value = tokens.map((token) => token + random.pick(["", " ", "\r\n", "\t"])).join("");
     assert.equal(indentedJson(value)?.replace(/\n */g, "").replaceAll(": ", ":"), tokens.join(""));
-    for (const leaf of fieldsOf(value)?.values() ?? []) assert.ok(tokens.join("").includes(`:${leaf}`));
+    for (const leaf of flattenJson(value)?.values() ?? []) assert.ok(tokens.join("").includes(`:${leaf}`));
   });
 });
 

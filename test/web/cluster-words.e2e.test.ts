@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { RoleChange } from "../../src/server/ui/status.ts";
-import { bytesOf, endOf } from "../../web/cluster/bytes.ts";
+import { bytesOf, prefixEnd } from "../../web/cluster/bytes.ts";
 import type { MemberState } from "../../web/cluster/cluster-state.ts";
 import { headlineOf } from "../../web/cluster/headline.ts";
 import { changesBetween } from "../../web/cluster/keys/difference.ts";
@@ -139,5 +139,5 @@ test("a restricted user's key tree contains exactly the permitted keys", async (
 });
 
 test("endOf returns the exclusive range end for a prefix", () => {
-  assert.deepEqual([endOf("a"), endOf("a\xff"), endOf("\xff"), endOf("")], ["b", "b", "\0", "\0"]);
+  assert.deepEqual([prefixEnd("a"), prefixEnd("a\xff"), prefixEnd("\xff"), prefixEnd("")], ["b", "b", "\0", "\0"]);
 });

@@ -15,7 +15,7 @@ function newPlayground(): Playground {
   let simulated: SteppedRun | undefined;
   const playground: Playground = new Playground(
     {
-      order(order) {
+      command(order) {
         if (order.type === "run") simulated = new SteppedRun(order.scenario, (event) => events.push(event));
         else if (order.type !== "continue") assert.fail(`unexpected order ${order.type}`);
         simulated?.runTo(order.untilMs);
@@ -144,9 +144,9 @@ test("reloading a lesson preserves the question, the answer and the user's chang
 
 test("lesson links from earlier versions still open, and unknown parameters are reported", async () => {
   for (const name of ["election", "split-vote", "log-repair", "figure-8", "stale-read", "fencing"]) {
-    const { progress, plan, misread } = await readLink(`#lesson=${name}`);
+    const { progress, plan, unrecognized: misread } = await readLink(`#lesson=${name}`);
     assert.deepEqual([progress?.lesson.name, progress?.question, plan, misread], [name, 0, progress?.lesson.plan, []]);
   }
-  assert.deepEqual((await readLink("#lesson=paxos")).misread, ["lesson=paxos"]);
-  assert.deepEqual((await readLink("#lesson=election&question=3&answer=0")).misread, ["question=3", "answer=0"]);
+  assert.deepEqual((await readLink("#lesson=paxos")).unrecognized, ["lesson=paxos"]);
+  assert.deepEqual((await readLink("#lesson=election&question=3&answer=0")).unrecognized, ["question=3", "answer=0"]);
 });

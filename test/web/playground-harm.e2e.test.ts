@@ -12,7 +12,7 @@ const { Recording, plainText } = await import("../../src/lab/explain/index.ts");
 const { defaultSettings, SteppedRun } = await import("../../src/lab/simulator/index.ts");
 const { verdictAt } = await import("../../web/playground/linearizability.ts");
 const { demonstrations } = await import("../../web/playground/bugs/demonstrations.ts");
-const { harmsOf } = await import("../../web/playground/bugs/harm.ts");
+const { findAnomalies: harmsOf } = await import("../../web/playground/bugs/harm.ts");
 const { momentAt } = await import("../../web/playground/stage/moment.ts");
 const { scenarioFor } = await import("../../web/playground/plan.ts");
 const { Readings } = await import("../../web/playground/stage/readings.ts");
@@ -39,7 +39,7 @@ function factsAt({ recording, readings }: ReturnType<typeof run>, at: number): r
   const { view, members, event, cutOff } = momentAt(recording, at, readings);
   const ofMembers = members.flatMap((id) => {
     const { status, role, term, votedFor, commitIndex, log } = view.replicas[id] ?? {};
-    const { votes = [], store } = readings.of(id, at) ?? {};
+    const { votes = [], store } = readings.latestAt(id, at) ?? {};
     const second = log?.entries[1];
     return [
       `${status === "up" ? role : status} ${term}`,

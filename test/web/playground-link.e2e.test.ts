@@ -1,13 +1,13 @@
 // Tests that playground links round-trip, whatever the user has typed.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Act, formatAct, parseAct } from "../../web/playground/acts.ts";
+import { formatAction, parseAction, type UserAction } from "../../web/playground/acts.ts";
 import { formatLink, readLink } from "../../web/playground/link.ts";
 
-const put = (value: string, at = 900): Act => ({ verb: "put", args: ["a1", "k0", value], at });
+const put = (value: string, at = 900): UserAction => ({ verb: "put", args: ["a1", "k0", value], at });
 
 test("a short playground link is human-readable", async () => {
-  const acts: readonly Act[] = [
+  const acts: readonly UserAction[] = [
     { verb: "crash", args: ["a3"], at: 1060 },
     { verb: "cut", args: ["a1+a2"], at: 2210.5 },
   ];
@@ -18,8 +18,8 @@ test("a short playground link is human-readable", async () => {
 test("special characters round-trip through a playground link", async () => {
   for (const value of ["a,b@1:c&d=e#f%", "<img src=x onerror=alert(1)>", "ü→😀", "", "a+b>c"]) {
     const act = put(value);
-    assert.deepEqual(parseAct(formatAct(act)), act);
-    const { plan, misread } = await readLink(
+    assert.deepEqual(parseAction(formatAction(act)), act);
+    const { plan, unrecognized: misread } = await readLink(
       await formatLink({ plan: { seed: "x&y", size: 7, acts: [act] }, at: 1 }, "0.1.0"),
     );
     assert.deepEqual({ plan, misread }, { plan: { seed: "x&y", size: 7, acts: [act] }, misread: [] });
@@ -35,7 +35,11 @@ test("a playground link with many actions is compressed", async () => {
 });
 
 test("readLink reports unrecognized parts of a link, and keeps the rest", async () => {
-  const { plan, at, misread } = await readLink("#seed=3&members=99&at=x&do=crash:a1@5,explode:a1@6,crash:../x@7&z=!!");
+  const {
+    plan,
+    at,
+    unrecognized: misread,
+  } = await readLink("#seed=3&members=99&at=x&do=crash:a1@5,explode:a1@6,crash:../x@7&z=!!");
   assert.deepEqual([plan.seed, plan.size, at], ["3", 5, 0]);
   assert.deepEqual(plan.acts, [{ verb: "crash", args: ["a1"], at: 5 }]);
   assert.deepEqual(misread, ["z", "explode:a1@6", "crash:../x@7"]);

@@ -3,18 +3,18 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { headline, plainText, Recording } from "../../src/lab/explain/index.ts";
 import { defaultSettings, SteppedRun } from "../../src/lab/simulator/index.ts";
-import { actsFrom } from "../../web/playground/acts.ts";
+import { parseActions } from "../../web/playground/acts.ts";
 import { lessons } from "../../web/playground/lessons/index.ts";
-import { answersAt } from "../../web/playground/linearizability.ts";
+import { countAnswers } from "../../web/playground/linearizability.ts";
 import { type Plan, scenarioFor } from "../../web/playground/plan.ts";
-import { columnsFor, numbersOf } from "../../web/playground/stage/log-columns.ts";
+import { columnsFor, formatIndexRange } from "../../web/playground/stage/log-columns.ts";
 import { type Moment, momentAt } from "../../web/playground/stage/moment.ts";
 import { Readings } from "../../web/playground/stage/readings.ts";
 import { requestsAt } from "../../web/playground/stage/requests.ts";
-import { actsOn, suggestionsFor } from "../../web/playground/suggestions.ts";
+import { memberActions, suggestionsFor } from "../../web/playground/suggestions.ts";
 
 function planOf(acts: string): Plan {
-  return { seed: "1", size: 5, acts: actsFrom(acts) };
+  return { seed: "1", size: 5, acts: parseActions(acts) };
 }
 
 function shown(plan: Plan, at: number): { readonly recording: Recording; readonly moment: Moment } {
@@ -30,7 +30,7 @@ function shown(plan: Plan, at: number): { readonly recording: Recording; readonl
 test("internal log entries share a collapsed column, and other entries keep their indexes", () => {
   const { view } = shown(planOf("put:a3:k0:fig@1500 put:a3:k0:kiwi@1600 put:a3:k0:lime@1700"), 1900).moment;
   const numbers = (width: number) =>
-    columnsFor(Object.values(view.replicas), { width, isNarrow: false }).map(numbersOf);
+    columnsFor(Object.values(view.replicas), { width, isNarrow: false }).map(formatIndexRange);
   assert.equal(view.replicas["a3"]?.log?.entries.find(({ text }) => text === "put k0=fig")?.index, 9);
   assert.deepEqual(numbers(1000), ["1", "2–8", "9", "10", "11"]);
   assert.deepEqual(numbers(290), ["1–8", "9", "10", "11"]);
@@ -81,9 +81,11 @@ test("after a disk is erased, its log is hidden and the suggested actions restor
 test("the playground rejects erasing a disk exactly when the simulator would skip it", () => {
   for (const acts of ["wipe:a1@1500", "wipe:a1@1500 wipe:a2@1600"]) {
     const plan = planOf(acts);
-    const wipe = actsOn("a3", shown(plan, 2000).moment, plan.acts).find(({ label }) => label === "Erase its disk");
+    const wipe = memberActions("a3", shown(plan, 2000).moment, plan.acts).find(
+      ({ label }) => label === "Erase its disk",
+    );
     const { readings } = shown(planOf(`${acts} wipe:a3@2000`), 2000).moment;
-    assert.equal(wipe?.refusal === undefined, readings.of("a3", 2000)?.isDiskLost, acts);
+    assert.equal(wipe?.refusal === undefined, readings.latestAt("a3", 2000)?.isDiskLost, acts);
   }
 });
 
@@ -96,7 +98,7 @@ test("a timed-out request is shown with an unknown outcome, and not counted as a
       ["put k0=kiwi", "a3", "outcome unknown"],
     ],
   );
-  assert.equal(answersAt(recording, moment.event), 1);
+  assert.equal(countAnswers(recording, moment.event), 1);
 });
 
 test("the headline distinguishes a paused member from a crashed one", () => {

@@ -6,7 +6,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import { Dialog } from "./dialog.tsx";
 import { CallError, type MemberCalls } from "./member-calls.ts";
 import { Tolerance } from "./members/member-actions.tsx";
-import { counted, size } from "./numbers.ts";
+import { pluralize, size } from "./numbers.ts";
 import { saveSnapshot } from "./snapshot.ts";
 
 interface ActionsProps {
@@ -14,14 +14,14 @@ interface ActionsProps {
   readonly state: ClusterState;
 }
 
-interface Offers {
+interface AvailableActions {
   readonly mayAdd: boolean;
   readonly mayBackUp: boolean;
   /** Undefined if no user is signed in. */
   readonly signOut: (() => void) | undefined;
 }
 
-export function Actions({ calls, state, mayAdd, mayBackUp, signOut }: ActionsProps & Offers): JSX.Element {
+export function Actions({ calls, state, mayAdd, mayBackUp, signOut }: ActionsProps & AvailableActions): JSX.Element {
   const [open, setOpen] = useState<"backup" | "member">();
   const close = (): void => setOpen(undefined);
   return (
@@ -68,18 +68,21 @@ function TraceButton({ calls }: Pick<ActionsProps, "calls">): JSX.Element {
   );
 }
 
-type OpenProps = ActionsProps & { readonly close: () => void };
+type ActionDialogProps = ActionsProps & { readonly close: () => void };
 
-function Backup({ calls, state, close }: OpenProps): JSX.Element {
+function Backup({ calls, state, close }: ActionDialogProps): JSX.Element {
   const [bytes, setBytes] = useState<number>();
-  const own = state.members.find(({ id }) => id === state.answer?.self);
+  const servingMember = state.members.find(({ id }) => id === state.answer?.self);
   const run = (): Promise<void> =>
-    saveSnapshot(calls, { name: `${own?.name ?? "keelson"}-${own?.figures?.revision ?? 0}.db`, received: setBytes });
+    saveSnapshot(calls, {
+      name: `${servingMember?.name ?? "keelson"}-${servingMember?.figures?.revision ?? 0}.db`,
+      received: setBytes,
+    });
   return (
     <Dialog title="Back up the data" close={close} action={{ label: "Download", run, isRead: true }}>
       <p>
-        A snapshot of {counted(own?.figures?.keys ?? 0, "key")} from {own?.name}, in etcd's format. It contains users
-        and their password hashes.
+        A snapshot of {pluralize(servingMember?.figures?.keys ?? 0, "key")} from {servingMember?.name}, in etcd's
+        format. It contains users and their password hashes.
       </p>
       <p class="quiet">
         {bytes === undefined ? (
@@ -95,20 +98,20 @@ function Backup({ calls, state, close }: OpenProps): JSX.Element {
 }
 
 /** By convention, the client port is one below the peer port: 2379 and 2380. */
-function clientUrlBeside(peerUrl: string): string {
+function defaultClientUrl(peerUrl: string): string {
   return peerUrl.replace(/:(\d+)\/?$/, (_, port: string) => `:${Number(port) - 1}`);
 }
 
-function AddMember({ calls, state, close }: OpenProps): JSX.Element {
+function AddMember({ calls, state, close }: ActionDialogProps): JSX.Element {
   const [url, setUrl] = useState("");
   const [isLearner, setLearner] = useState(true);
-  const [added, setAdded] = useState<string>();
+  const [startCommand, setStartCommand] = useState<string>();
   const voters = state.members.filter((member) => !member.isLearner).length;
-  if (added !== undefined)
+  if (startCommand !== undefined)
     return (
       <Dialog title="Now start the member" close={close}>
         <p>The member was added. Run this command on its machine, replacing NAME with a name of your choice:</p>
-        <pre>{added}</pre>
+        <pre>{startCommand}</pre>
         <p class="quiet">Add the same security flags that the other members use.</p>
       </Dialog>
     );
@@ -117,8 +120,8 @@ function AddMember({ calls, state, close }: OpenProps): JSX.Element {
     const others = state.members
       .filter(({ name }) => name !== "")
       .map(({ name, peerUrls }) => `${name}=${peerUrls[0]}`);
-    const clientUrl = clientUrlBeside(url.trim());
-    setAdded(
+    const clientUrl = defaultClientUrl(url.trim());
+    setStartCommand(
       [
         "keelson serve --name NAME --initial-cluster-state existing",
         `--initial-cluster ${[...others, `NAME=${url.trim()}`].join(",")}`,

@@ -2,24 +2,24 @@
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { ClusterStatus } from "../../src/server/ui/status.ts";
-import { type KeyList, KeysDialog } from "../shared/keys-dialog.tsx";
+import { KeysDialog, type ShortcutList } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
 import { Actions } from "./actions.tsx";
 import { ClusterState } from "./cluster-state.ts";
 import { Data } from "./data.tsx";
-import { accessOf, headlineOf, isMajorityUp } from "./headline.ts";
+import { accessSummary, headlineOf, isMajorityUp } from "./headline.ts";
 import { CallError, MemberCalls } from "./member-calls.ts";
 import { Charts } from "./members/charts-panel.tsx";
 import { leaderGapsOf } from "./members/lanes.ts";
 import { Members } from "./members/members.tsx";
-import { ago, counted } from "./numbers.ts";
+import { ago, pluralize } from "./numbers.ts";
 import { SignIn } from "./sign-in.tsx";
 import { usePolled } from "./use-polled.ts";
 
 /** Short enough for a member's failure to appear within a second. */
 const POLL_MS = 400;
 
-const KEYS: KeyList = [
+const SHORTCUTS: ShortcutList = [
   ["/", "search"],
   ["↑ ↓", "move through a list, or from the search field to the keys"],
   ["Home End", "first and last row"],
@@ -42,49 +42,49 @@ interface Feed {
 function useFeed(calls: MemberCalls): Feed & { readonly ask: () => Promise<void> } {
   const [state] = useState(() => new ClusterState());
   const [feed, setFeed] = useState<Feed>({ state, now: performance.now(), problem: undefined });
-  const again = useRef(async (): Promise<void> => undefined);
+  const pollRef = useRef(async (): Promise<void> => undefined);
   useEffect(() => {
     let timer = 0;
-    let isOver = false;
+    let isUnmounted = false;
     let problem: FeedProblem;
-    let asked = 0;
-    const ask = async (): Promise<void> => {
+    let latestRequest = 0;
+    const poll = async (): Promise<void> => {
       clearTimeout(timer);
-      const number = ++asked;
+      const request = ++latestRequest;
       try {
         const answer = await calls.status(state.secondsMissing(performance.now()));
-        if (number !== asked) return;
+        if (request !== latestRequest) return;
         state.add(answer, performance.now());
         problem = undefined;
       } catch (error) {
         // A newer request was sent meanwhile, for example after a sign-in, so this failure is obsolete.
-        if (number !== asked) return;
+        if (request !== latestRequest) return;
         // A slow response must not remove the sign-in form while the user fills it in.
         if (problem !== "signed out")
           problem = error instanceof CallError && error.isSignedOut ? "signed out" : "no response";
       }
-      if (isOver) return;
+      if (isUnmounted) return;
       setFeed({ state, now: performance.now(), problem });
       clearTimeout(timer);
-      if (!document.hidden) timer = window.setTimeout(ask, POLL_MS);
+      if (!document.hidden) timer = window.setTimeout(poll, POLL_MS);
     };
-    const shown = (): void => void (document.hidden || ask());
-    again.current = ask;
-    document.addEventListener("visibilitychange", shown);
-    void ask();
+    const onVisibilityChange = (): void => void (document.hidden || poll());
+    pollRef.current = poll;
+    document.addEventListener("visibilitychange", onVisibilityChange);
+    void poll();
     return () => {
-      isOver = true;
+      isUnmounted = true;
       clearTimeout(timer);
-      document.removeEventListener("visibilitychange", shown);
+      document.removeEventListener("visibilitychange", onVisibilityChange);
     };
   }, []);
-  return { ...feed, ask: () => again.current() };
+  return { ...feed, ask: () => pollRef.current() };
 }
 
 export function App(): JSX.Element {
   const [calls] = useState(() => new MemberCalls());
   const { ask, ...feed } = useFeed(calls);
-  const { areKeysShown, hideKeys } = usePageKeys();
+  const { areKeysShown, hideKeys } = useShortcuts();
   const [hasSignedOut, setSignedOut] = useState(false);
   const { state, problem } = feed;
   const signOut = (): void => {
@@ -93,7 +93,7 @@ export function App(): JSX.Element {
     setSignedOut(true);
     void ask();
   };
-  const signedIn = async (): Promise<void> => {
+  const onSignedIn = async (): Promise<void> => {
     await ask();
     setSignedOut(false);
   };
@@ -101,14 +101,14 @@ export function App(): JSX.Element {
     return (
       <>
         <Bar facts={[]} />
-        <SignIn calls={calls} done={signedIn} wasSignedIn={calls.user !== undefined} />
+        <SignIn calls={calls} done={onSignedIn} wasSignedIn={calls.user !== undefined} />
       </>
     );
   if (state.answer === undefined) return <Starting isSilent={problem === "no response"} />;
   return (
     <>
       <Cluster calls={calls} answer={state.answer} signOut={signOut} {...feed} />
-      {areKeysShown && <KeysDialog keys={KEYS} onClose={hideKeys} />}
+      {areKeysShown && <KeysDialog keys={SHORTCUTS} onClose={hideKeys} />}
     </>
   );
 }
@@ -123,13 +123,14 @@ function Cluster({ calls, answer, state, now, problem, signOut }: ClusterProps):
   const { answer: rights } = usePolled(() => calls.rights());
   const { members } = state;
   const pauses = leaderGapsOf(state, now);
-  const { first, second } = problem === undefined ? headlineOf(members, { pauses, now }) : silence(state, now);
+  const { first, second } =
+    problem === undefined ? headlineOf(members, { pauses, now }) : unresponsiveHeadline(state, now);
   const isAnswering = problem === undefined;
   const hasMajority = isAnswering && isMajorityUp(members);
   const isWritable = answer.isWritable && hasMajority;
   const isRoot = rights?.isRoot === true;
-  const access = accessOf(members, { isAnswering, isWritable: answer.isWritable, rights });
-  const facts = [counted(members.length, "member"), access, calls.user].filter((fact) => fact !== undefined);
+  const access = accessSummary(members, { isAnswering, isWritable: answer.isWritable, rights });
+  const facts = [pluralize(members.length, "member"), access, calls.user].filter((fact) => fact !== undefined);
   return (
     <>
       <Bar facts={facts}>
@@ -171,7 +172,7 @@ function Cluster({ calls, answer, state, now, problem, signOut }: ClusterProps):
 
 function Bar({ facts, children }: { readonly facts: readonly string[]; readonly children?: JSX.Element }): JSX.Element {
   return (
-    <TopBar page="cluster" places={{ playground: "index.html", trace: "trace.html" }} facts={facts}>
+    <TopBar page="cluster" pageUrls={{ playground: "index.html", trace: "trace.html" }} facts={facts}>
       {children}
     </TopBar>
   );
@@ -197,7 +198,7 @@ function Starting({ isSilent }: { readonly isSilent: boolean }): JSX.Element {
   );
 }
 
-function silence(state: ClusterState, now: number) {
+function unresponsiveHeadline(state: ClusterState, now: number) {
   const name = state.nameOf(state.answer?.self);
   return {
     first: `${name}, which serves this page, is not responding.`,
@@ -222,10 +223,10 @@ function OtherPages({ state }: { readonly state: ClusterState }): JSX.Element {
 }
 
 /** Handles keyboard shortcuts: "P" enlarges the page for projectors, and "?" lists the shortcuts. */
-function usePageKeys(): { readonly areKeysShown: boolean; readonly hideKeys: () => void } {
+function useShortcuts(): { readonly areKeysShown: boolean; readonly hideKeys: () => void } {
   const [areKeysShown, setKeysShown] = useState(false);
   useLayoutEffect(() => {
-    const pressed = ({ key, target, ctrlKey, metaKey, altKey }: KeyboardEvent): void => {
+    const onKeyDown = ({ key, target, ctrlKey, metaKey, altKey }: KeyboardEvent): void => {
       if (ctrlKey || metaKey || altKey || (target instanceof Element && target.matches("input, textarea, select")))
         return;
       if (key === "?") setKeysShown((areShown) => !areShown);
@@ -234,8 +235,8 @@ function usePageKeys(): { readonly areKeysShown: boolean; readonly hideKeys: () 
       if (root.dataset["size"] === "large") delete root.dataset["size"];
       else root.dataset["size"] = "large";
     };
-    addEventListener("keydown", pressed);
-    return () => removeEventListener("keydown", pressed);
+    addEventListener("keydown", onKeyDown);
+    return () => removeEventListener("keydown", onKeyDown);
   }, []);
   return { areKeysShown, hideKeys: () => setKeysShown(false) };
 }

@@ -4,10 +4,10 @@
 /** One character, U+0000 to U+00FF, for each byte. */
 export type Bytes = string;
 
-const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 export function bytesOf(text: string): Bytes {
-  return latin(new TextEncoder().encode(text));
+  return fromUint8Array(new TextEncoder().encode(text));
 }
 
 export function fromBase64(text: string | undefined): Bytes {
@@ -18,14 +18,14 @@ export function toBase64(bytes: Bytes): string {
   return btoa(bytes);
 }
 
-export function arrayOf(bytes: Bytes): Uint8Array<ArrayBuffer> {
+export function toUint8Array(bytes: Bytes): Uint8Array<ArrayBuffer> {
   return Uint8Array.from(bytes, (character) => character.charCodeAt(0));
 }
 
 /** Decodes UTF-8. Returns undefined for invalid UTF-8, or for control characters other than line breaks and tabs. */
 export function textOf(bytes: Bytes): string | undefined {
   try {
-    const text = strict.decode(arrayOf(bytes));
+    const text = strictDecoder.decode(toUint8Array(bytes));
     // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern detects control characters
     return /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f]/.test(text) ? undefined : text;
   } catch {
@@ -40,7 +40,7 @@ export function hexOf(bytes: Bytes, count = bytes.length): string {
 }
 
 /** The first key after all that begin with `prefix`; "\0" stands for the end of all keys. */
-export function endOf(prefix: Bytes): Bytes {
+export function prefixEnd(prefix: Bytes): Bytes {
   for (let at = prefix.length - 1; at >= 0; at--) {
     const code = prefix.charCodeAt(at);
     if (code < 0xff) return prefix.slice(0, at) + String.fromCharCode(code + 1);
@@ -48,7 +48,7 @@ export function endOf(prefix: Bytes): Bytes {
   return "\0";
 }
 
-function latin(bytes: Uint8Array): Bytes {
+function fromUint8Array(bytes: Uint8Array): Bytes {
   let text = "";
   for (let at = 0; at < bytes.length; at += 8192) text += String.fromCharCode(...bytes.subarray(at, at + 8192));
   return text;

@@ -1,5 +1,11 @@
 // The page's model of the cluster, on the page's own clock. Responses accumulate, so a killed member keeps its history.
-import type { ClusterStatus, ListedMember, MemberReport, RoleChange, Second } from "../../src/server/ui/status.ts";
+import type {
+  ActivitySample,
+  ClusterStatus,
+  ListedMember,
+  MemberReport,
+  RoleChange,
+} from "../../src/server/ui/status.ts";
 
 /** The period that the page shows. */
 export const WINDOW_MS = 300_000;
@@ -15,7 +21,7 @@ interface Run {
    * because that response had the least delay.
    */
   offset: number;
-  seconds: readonly Second[];
+  seconds: readonly ActivitySample[];
   standings: readonly RoleChange[];
   links: MemberReport["links"];
   /** The time of its last response. */
@@ -62,11 +68,13 @@ export class ClusterState {
 
   /** The seconds of history that the next request must cover to leave no gap. */
   secondsMissing(now: number): number {
-    const silent = this.members
+    const lastSampleTimes = this.members
       .filter(({ isUp }) => isUp)
       .map(({ id }) => this.#runs.get(id)?.at(-1)?.seconds.at(-1)?.at);
-    const oldest = Math.min(...silent.map((at) => at ?? now - WINDOW_MS));
-    return silent.length === 0 ? WINDOW_MS / 1000 : Math.min(WINDOW_MS / 1000, Math.ceil((now - oldest) / 1000) + 2);
+    const oldest = Math.min(...lastSampleTimes.map((at) => at ?? now - WINDOW_MS));
+    return lastSampleTimes.length === 0
+      ? WINDOW_MS / 1000
+      : Math.min(WINDOW_MS / 1000, Math.ceil((now - oldest) / 1000) + 2);
   }
 
   add(answer: ClusterStatus, now: number): void {
@@ -81,26 +89,26 @@ export class ClusterState {
     return this.#runs.get(id) ?? [];
   }
 
-  #addReport(id: string, figures: MemberReport, heardAt: number): void {
+  #addReport(id: string, report: MemberReport, heardAt: number): void {
     const runs = this.#runs.get(id) ?? [];
     this.#runs.set(id, runs);
     let run = runs.at(-1);
-    if (run?.id !== figures.run) {
-      run = { id: figures.run, offset: Number.POSITIVE_INFINITY, seconds: [], standings: [], links: [], heardAt };
+    if (run?.id !== report.run) {
+      run = { id: report.run, offset: Number.POSITIVE_INFINITY, seconds: [], standings: [], links: [], heardAt };
       runs.push(run);
     }
     if (run.heardAt > heardAt) return;
     run.heardAt = heardAt;
     // A better offset shifts earlier data by a few ms, which is invisible.
-    run.offset = Math.min(run.offset, heardAt - figures.now);
+    run.offset = Math.min(run.offset, heardAt - report.now);
     const { offset } = run;
-    const placed = <Timed extends { readonly at: number }>(one: Timed): Timed => ({ ...one, at: one.at + offset });
+    const toPageClock = <Timed extends { readonly at: number }>(one: Timed): Timed => ({ ...one, at: one.at + offset });
     const last = run.seconds.at(-1)?.at ?? Number.NEGATIVE_INFINITY;
-    const fresh = figures.seconds.map(placed).filter(({ at }) => at > last + 100);
-    const begin = heardAt - WINDOW_MS - 5000;
-    run.seconds = [...run.seconds, ...fresh].filter(({ at }) => at >= begin);
-    run.standings = figures.standings.map(placed);
-    run.links = figures.links.map(placed);
-    while ((runs[0]?.heardAt ?? begin) < begin) runs.shift();
+    const fresh = report.seconds.map(toPageClock).filter(({ at }) => at > last + 100);
+    const cutoff = heardAt - WINDOW_MS - 5000;
+    run.seconds = [...run.seconds, ...fresh].filter(({ at }) => at >= cutoff);
+    run.standings = report.standings.map(toPageClock);
+    run.links = report.links.map(toPageClock);
+    while ((runs[0]?.heardAt ?? cutoff) < cutoff) runs.shift();
   }
 }

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Rights } from "../../src/server/ui/status.ts";
 import type { Bytes } from "./bytes.ts";
-import { useKeptFocus } from "./focus.ts";
+import { useFocusFallback } from "./focus.ts";
 import { unescaped } from "./keys/escapes.ts";
 import { History } from "./keys/history.tsx";
 import { Keys } from "./keys/keys.tsx";
@@ -29,15 +29,15 @@ export function Data({ calls, rights, revision, isWritable, hasMajority, now }: 
   const [search, setSearch] = useState("");
   const prefix = unescaped(search);
   /** The leases of the listed keys. */
-  const timed = useRef<readonly string[]>([]);
+  const listedLeaseIds = useRef<readonly string[]>([]);
   const polled = usePolled(
-    async () => ({ ...(await calls.leases(timed.current)), receivedAt: performance.now() }),
+    async () => ({ ...(await calls.leases(listedLeaseIds.current)), receivedAt: performance.now() }),
     hasMajority,
   );
   const leases = polled.error === undefined ? polled.answer : undefined;
   const area = useRef<HTMLElement>(null);
   // The middle panel is replaced when a key is selected in it, or closed.
-  useKeptFocus(area, () => {
+  useFocusFallback(area, () => {
     const find = (selector: string) => area.current?.querySelector<HTMLElement>(selector);
     return find(".history h2[tabindex]") ?? find('.keys .row[tabindex="0"]') ?? find(".search input");
   });
@@ -52,7 +52,7 @@ export function Data({ calls, rights, revision, isWritable, hasMajority, now }: 
         selected={selected}
         select={select}
         leases={leases}
-        timed={timed}
+        listedLeaseIds={listedLeaseIds}
         now={now}
         search={search}
         setSearch={setSearch}
@@ -85,9 +85,9 @@ function useSelection(): [Bytes | undefined, (key: Bytes | undefined) => void] {
   };
   const [selected, setSelected] = useState(read);
   useEffect(() => {
-    const changed = (): void => setSelected(read());
-    addEventListener("hashchange", changed);
-    return () => removeEventListener("hashchange", changed);
+    const onHashChange = (): void => setSelected(read());
+    addEventListener("hashchange", onHashChange);
+    return () => removeEventListener("hashchange", onHashChange);
   }, []);
   const select = (key: Bytes | undefined): void => {
     history.replaceState(undefined, "", key === undefined ? "#" : `#${new URLSearchParams({ key: btoa(key) })}`);

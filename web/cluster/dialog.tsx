@@ -26,13 +26,13 @@ export function Dialog({ title, close, action, children }: DialogProps): JSX.Ele
   const [isRunning, setRunning] = useState(false);
   // A layout effect opens the dialog before the next frame, so that it receives the next keystroke.
   useLayoutEffect(() => {
-    const before = document.activeElement;
+    const previousFocus = document.activeElement;
     const dialog = element.current;
     dialog?.showModal();
     return () => {
       // Nothing outside of an open modal dialog can take the focus.
       dialog?.close();
-      if (before instanceof HTMLElement) before.focus();
+      if (previousFocus instanceof HTMLElement) previousFocus.focus();
     };
   }, []);
   const run = async (event: SubmitEvent): Promise<void> => {

@@ -5,22 +5,22 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 /** The properties for an element whose buttons form one tab stop. The arrow keys, Home and End move between them. */
 export function useButtonList<List extends HTMLElement>(leaveAtTop?: () => void) {
   const ref = useRef<List>(null);
-  const last = useRef<EventTarget | null>(null);
+  const lastFocused = useRef<EventTarget | null>(null);
   const buttons = (): HTMLButtonElement[] => [...(ref.current?.querySelectorAll("button") ?? [])];
-  const markStop = (): void => {
+  const updateTabStop = (): void => {
     const all = buttons();
-    const stop = all.find((button) => button === last.current) ?? all[0];
+    const stop = all.find((button) => button === lastFocused.current) ?? all[0];
     for (const button of all) {
       const tabIndex = button === stop ? 0 : -1;
       if (button.tabIndex !== tabIndex) button.tabIndex = tabIndex;
     }
   };
-  useLayoutEffect(markStop);
-  const place = buttons().indexOf(document.activeElement as HTMLButtonElement);
-  useKeptFocus(ref, () => buttons()[place] ?? buttons().at(-1));
+  useLayoutEffect(updateTabStop);
+  const focusedIndex = buttons().indexOf(document.activeElement as HTMLButtonElement);
+  useFocusFallback(ref, () => buttons()[focusedIndex] ?? buttons().at(-1));
   const onFocusIn = ({ target }: FocusEvent): void => {
-    last.current = target;
-    markStop();
+    lastFocused.current = target;
+    updateTabStop();
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     const all = buttons();
@@ -34,13 +34,13 @@ export function useButtonList<List extends HTMLElement>(leaveAtTop?: () => void)
   return { ref, onFocusIn, onKeyDown };
 }
 
-/** If a render removes the focused element from `area`, the focus moves to `successor`. */
-export function useKeptFocus(
-  area: RefObject<HTMLElement | null>,
-  successor: () => HTMLElement | null | undefined,
+/** If a render removes the focused element from `container`, the focus moves to `fallback`. */
+export function useFocusFallback(
+  container: RefObject<HTMLElement | null>,
+  fallback: () => HTMLElement | null | undefined,
 ): void {
-  const hadFocus = area.current?.contains(document.activeElement) === true;
+  const hadFocus = container.current?.contains(document.activeElement) === true;
   useLayoutEffect(() => {
-    if (hadFocus && document.activeElement === document.body) successor()?.focus();
+    if (hadFocus && document.activeElement === document.body) fallback()?.focus();
   });
 }

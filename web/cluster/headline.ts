@@ -3,7 +3,7 @@ import type { Rights } from "../../src/server/ui/status.ts";
 import type { MemberState } from "./cluster-state.ts";
 import { mayChangeSomeKey } from "./keys/rights.ts";
 import type { LeaderGap } from "./members/lanes.ts";
-import { ago, counted, duration, inWords } from "./numbers.ts";
+import { ago, duration, inWords, pluralize } from "./numbers.ts";
 
 export interface Headline {
   readonly first: string;
@@ -14,7 +14,7 @@ export interface Headline {
 const LAG_MAX = 1000;
 
 /** How many of these voters may fail without losing the quorum. */
-export function toleranceOf(voters: number): number {
+export function toleratedFailures(voters: number): number {
   return Math.max(0, Math.floor((voters - 1) / 2));
 }
 
@@ -30,7 +30,7 @@ export function isMajorityUp(members: readonly MemberState[]): boolean {
 }
 
 /** Returns the top bar's summary of whether the user can write, or undefined while the permissions are loading. */
-export function accessOf(
+export function accessSummary(
   members: readonly MemberState[],
   page: { readonly isAnswering: boolean; readonly isWritable: boolean; readonly rights: Rights | undefined },
 ): string | undefined {
@@ -38,13 +38,13 @@ export function accessOf(
   if (!isMajorityUp(members)) return "no quorum";
   if (page.rights === undefined) return undefined;
   if (!page.isWritable || !mayChangeSomeKey(page.rights)) return "read-only";
-  if (alarmIn(members) !== undefined) return "alarm";
-  if (leaderIn(members) === undefined) return "no leader";
+  if (alarmHeadline(members) !== undefined) return "alarm";
+  if (findLeader(members) === undefined) return "no leader";
   return page.rights.isRoot ? "can write" : "can write some keys";
 }
 
 /** Finds the leader. A member of an older version reports no role, so its followers' reports are used instead. */
-export function leaderIn(members: readonly MemberState[]): MemberState | undefined {
+export function findLeader(members: readonly MemberState[]): MemberState | undefined {
   const up = members.filter(({ isUp }) => isUp);
   const isFollowed = (id: string): boolean => up.some(({ figures }) => figures?.standing.leader === id);
   return up.find(({ id, figures }) => (figures === undefined ? isFollowed(id) : figures.standing.role === "leader"));
@@ -57,15 +57,16 @@ export function headlineOf(
   const voters = members.filter(({ isLearner }) => !isLearner);
   const down = voters.filter(({ isUp }) => !isUp);
   const majority = Math.floor(voters.length / 2) + 1;
-  if (!isMajorityUp(members)) return withoutMajority(voters, { down, majority });
-  const alarm = alarmIn(members);
+  if (!isMajorityUp(members)) return noQuorumHeadline(voters, { down, majority });
+  const alarm = alarmHeadline(members);
   if (alarm !== undefined) return alarm;
-  const leader = leaderIn(members);
-  const { first, second } = health(voters, { down, majority });
+  const leader = findLeader(members);
+  const { first, second } = healthHeadline(voters, { down, majority });
   if (leader === undefined) {
     const since = pauses.at(-1)?.after === undefined ? pauses.at(-1)?.from : undefined;
     const noLeader = since === undefined ? "no leader" : `had no leader for ${duration(now - since)}`;
-    if (down.length > 0) return { first: `${silenceText(down)}. Writes wait until a new leader is elected.`, second };
+    if (down.length > 0)
+      return { first: `${notRespondingText(down)}. Writes wait until a new leader is elected.`, second };
     return {
       first: `The cluster has ${noLeader}. Writes wait for an election.`,
       second: "An election usually takes about a second.",
@@ -75,9 +76,9 @@ export function headlineOf(
   if (second === "" && lagging !== undefined)
     return {
       first,
-      second: `${lagging.name} is still catching up: ${counted(lagOf(lagging.figures, leader), "entry").replace("entrys", "entries")} to go.`,
+      second: `${lagging.name} is still catching up: ${pluralize(lagOf(lagging.figures, leader), "entry").replace("entrys", "entries")} to go.`,
     };
-  return { first, second: [second, story(members, pauses, now)].filter(Boolean).join(" ") };
+  return { first, second: [second, describeLeadership(members, pauses, now)].filter(Boolean).join(" ") };
 }
 
 /** How many committed entries a member lacks, as far as the leader knows. */
@@ -85,14 +86,14 @@ export function lagOf(figures: MemberState["figures"], leader: MemberState | und
   return Math.max(0, (leader?.figures?.commitIndex ?? 0) - (figures?.appliedIndex ?? 0));
 }
 
-type Voters = { readonly down: readonly MemberState[]; readonly majority: number };
+type QuorumStatus = { readonly down: readonly MemberState[]; readonly majority: number };
 
-function health(voters: readonly MemberState[], { down, majority }: Voters): Headline {
+function healthHeadline(voters: readonly MemberState[], { down, majority }: QuorumStatus): Headline {
   const spare = voters.length - down.length - majority;
   if (down.length > 0) {
-    const first = `${silenceText(down)}. Writes still succeed, ${spare === 0 ? "but one more failure would stop them" : `and the cluster now tolerates ${failuresText(spare)}`}.`;
-    const again = down.length === 1 ? `Restart or replace ${namesOf(down)}.` : "Restart or replace the others.";
-    return { first, second: `${voters.length - down.length} of ${voters.length} members are up. ${again}` };
+    const first = `${notRespondingText(down)}. Writes still succeed, ${spare === 0 ? "but one more failure would stop them" : `and the cluster now tolerates ${failuresText(spare)}`}.`;
+    const advice = down.length === 1 ? `Restart or replace ${namesOf(down)}.` : "Restart or replace the others.";
+    return { first, second: `${voters.length - down.length} of ${voters.length} members are up. ${advice}` };
   }
   if (voters.length === 1)
     return { first: "The only member is up. The cluster cannot tolerate a failure.", second: "" };
@@ -104,17 +105,17 @@ function health(voters: readonly MemberState[], { down, majority }: Voters): Hea
   return { first: `All ${voters.length} members are up. The cluster tolerates ${failuresText(spare)}.`, second: "" };
 }
 
-function withoutMajority(voters: readonly MemberState[], { down, majority }: Voters): Headline {
+function noQuorumHeadline(voters: readonly MemberState[], { down, majority }: QuorumStatus): Headline {
   const missing = majority - (voters.length - down.length);
-  const which =
+  const advice =
     down.length === missing ? `Restart ${namesOf(down)}.` : `Restart ${inWords(missing)} of the unreachable members.`;
   return {
-    first: `${silenceText(down)}. This member cannot accept writes.`,
-    second: `Writes need a quorum of ${majority} of ${voters.length} members. ${which} If all members are running, check the network. The keys below may be out of date.`,
+    first: `${notRespondingText(down)}. This member cannot accept writes.`,
+    second: `Writes need a quorum of ${majority} of ${voters.length} members. ${advice} If all members are running, check the network. The keys below may be out of date.`,
   };
 }
 
-function alarmIn(members: readonly MemberState[]): Headline | undefined {
+function alarmHeadline(members: readonly MemberState[]): Headline | undefined {
   const alarms = members.flatMap(({ isUp, figures }) => (isUp ? (figures?.alarms ?? []) : []));
   if (alarms.includes("corrupt"))
     return {
@@ -130,22 +131,22 @@ function alarmIn(members: readonly MemberState[]): Headline | undefined {
 }
 
 /** Describes the most recent leader change, or names the current leader if no change was observed. */
-function story(members: readonly MemberState[], pauses: readonly LeaderGap[], now: number): string {
+function describeLeadership(members: readonly MemberState[], gaps: readonly LeaderGap[], now: number): string {
   const nameOf = (id: string | undefined): string =>
     members.find((member) => member.id === id)?.name ?? "a removed member";
-  const last = pauses.at(-1);
+  const last = gaps.at(-1);
   if (last === undefined || last.after === undefined) {
-    const leader = leaderIn(members);
+    const leader = findLeader(members);
     return leader === undefined ? "" : `${leader.name} is the leader.`;
   }
-  const pause = last.to - last.from;
-  const without = pause < 100 ? "" : ` There was no leader for ${duration(pause)}.`;
+  const gapMs = last.to - last.from;
+  const gapNote = gapMs < 100 ? "" : ` There was no leader for ${duration(gapMs)}.`;
   const when = ago(now - last.to);
-  if (last.after === last.before) return `${nameOf(last.after)} was elected again ${when}.${without}`;
-  return `${nameOf(last.after)} took over from ${nameOf(last.before)} ${when}.${without}`;
+  if (last.after === last.before) return `${nameOf(last.after)} was elected again ${when}.${gapNote}`;
+  return `${nameOf(last.after)} took over from ${nameOf(last.before)} ${when}.${gapNote}`;
 }
 
-function silenceText(members: readonly MemberState[]): string {
+function notRespondingText(members: readonly MemberState[]): string {
   return `${namesOf(members)} ${members.length === 1 ? "is" : "are"} not responding`;
 }
 

@@ -1,26 +1,26 @@
 // The panel that lists locks, elections and leases, with their holders and remaining TTLs. The member's response lists
 // locks and elections together, in the field `contests`.
 import type { JSX } from "preact";
-import type { Contest, Excerpt, ListedLease } from "../../src/server/ui/status.ts";
+import type { Excerpt, ListedLease, LockOrElection } from "../../src/server/ui/status.ts";
 import { type Bytes, bytesOf, textOf } from "./bytes.ts";
 import { errorText } from "./error-text.ts";
 import { useButtonList } from "./focus.ts";
-import { beginningOf, nameOf } from "./keys/escapes.ts";
+import { formatKey, truncateBytes } from "./keys/escapes.ts";
 import { Escaped, KeyName } from "./keys/value.tsx";
-import { type Leases, noneOf, secondsLeft, timeLeft } from "./leases.ts";
+import { emptyListText, type Leases, secondsLeft, timeLeft } from "./leases.ts";
 import type { CallError } from "./member-calls.ts";
 import { count } from "./numbers.ts";
 
 const HOLDER_BYTES_MAX = 80;
 
-interface Shown {
+interface LeaseViewProps {
   readonly leases: Leases;
   /** On the clock of the page. */
   readonly now: number;
   readonly select: (key: Bytes) => void;
 }
 
-type LeasesProps = Omit<Shown, "leases"> & {
+type LeasesProps = Omit<LeaseViewProps, "leases"> & {
   readonly leases: Leases | undefined;
   readonly error: CallError | undefined;
 };
@@ -49,21 +49,21 @@ export function LeasesPanel({ leases, error, ...rest }: LeasesProps): JSX.Elemen
   );
 }
 
-function LocksAndElections({ leases, now }: Shown): JSX.Element {
+function LocksAndElections({ leases, now }: LeaseViewProps): JSX.Element {
   const { contests, contestCount, isRestricted } = leases;
   return (
     <>
       <h2>
         Locks and elections <span class="quiet">{contestCount > 0 && count(contestCount)}</span>
       </h2>
-      {contestCount === 0 && <p class="quiet">{noneOf("contests", leases)}</p>}
+      {contestCount === 0 && <p class="quiet">{emptyListText("contests", leases)}</p>}
       {contestCount > 0 && isRestricted && <p class="quiet">Showing only locks and elections that you can read.</p>}
       {contestCount > contests.length && (
         <p class="quiet">These {contests.length} have the longest queues. Search the keys for the others.</p>
       )}
       <ul class="contests">
-        {contests.map((contest, place) => (
-          <LockRow key={place} contest={contest} leases={leases} now={now} />
+        {contests.map((contest, index) => (
+          <LockRow key={index} contest={contest} leases={leases} now={now} />
         ))}
       </ul>
     </>
@@ -74,15 +74,15 @@ function LockRow({
   contest: { name, holder, blockedBy, waiting },
   leases,
   now,
-}: Omit<Shown, "select"> & { readonly contest: Contest }): JSX.Element {
+}: Omit<LeaseViewProps, "select"> & { readonly contest: LockOrElection }): JSX.Element {
   const lease = holder?.lease ?? "";
   const granted = leases.times[lease]?.grantedSeconds;
-  const part = granted && Math.min(1, (secondsLeft(leases, lease, now) ?? 0) / granted);
+  const remainingFraction = granted && Math.min(1, (secondsLeft(leases, lease, now) ?? 0) / granted);
   return (
     <li>
       <div class="line">
-        <code class="name" title={nameOf(shownOf(name))}>
-          <KeyName bytes={shownOf(name)} />
+        <code class="name" title={formatKey(withEllipsisIfCut(name))}>
+          <KeyName bytes={withEllipsisIfCut(name)} />
         </code>
         <span class="quiet">{waiting > 0 && `${count(waiting)} waiting`}</span>
       </div>
@@ -91,15 +91,16 @@ function LockRow({
           {holder !== undefined && <Holder {...holder} />}
           {blockedBy !== undefined && (
             <>
-              blocked by the older key <code class="who">{nameOf(beginningOf(blockedBy.bytes, HOLDER_BYTES_MAX))}</code>
+              blocked by the older key{" "}
+              <code class="who">{formatKey(truncateBytes(blockedBy.bytes, HOLDER_BYTES_MAX))}</code>
             </>
           )}
         </span>
-        <span class="quiet">{part !== undefined && `${timeLeft(leases, lease, now)} left`}</span>
+        <span class="quiet">{remainingFraction !== undefined && `${timeLeft(leases, lease, now)} left`}</span>
       </div>
-      {part !== undefined && (
+      {remainingFraction !== undefined && (
         <div class="left" aria-hidden="true">
-          <div style={{ width: `${part * 100}%` }} />
+          <div style={{ width: `${remainingFraction * 100}%` }} />
         </div>
       )}
     </li>
@@ -107,13 +108,13 @@ function LockRow({
 }
 
 /** Shows a lock holder or an election leader. A value that is empty or has a `holder` field indicates a lock. */
-function Holder({ lease, value }: NonNullable<Contest["holder"]>): JSX.Element {
-  const name = holderIn(value.bytes);
+function Holder({ lease, value }: NonNullable<LockOrElection["holder"]>): JSX.Element {
+  const name = parseHolderName(value.bytes);
   if (name === undefined && value.bytes !== "")
     return (
       <>
         <span class="who">
-          <Escaped bytes={beginningOf(value.bytes, HOLDER_BYTES_MAX)} />
+          <Escaped bytes={truncateBytes(value.bytes, HOLDER_BYTES_MAX)} />
         </span>{" "}
         leads
       </>
@@ -121,13 +122,13 @@ function Holder({ lease, value }: NonNullable<Contest["holder"]>): JSX.Element {
   return (
     <>
       held by {name === undefined && "lease "}
-      <code class="who">{name === undefined ? lease : nameOf(beginningOf(bytesOf(name), HOLDER_BYTES_MAX))}</code>
+      <code class="who">{name === undefined ? lease : formatKey(truncateBytes(bytesOf(name), HOLDER_BYTES_MAX))}</code>
     </>
   );
 }
 
 /** Keelson's clients store the holder's identity in a lock's value. */
-function holderIn(value: Bytes): string | undefined {
+function parseHolderName(value: Bytes): string | undefined {
   try {
     const { holder } = JSON.parse(textOf(value) ?? "");
     return typeof holder === "string" ? holder : undefined;
@@ -136,20 +137,20 @@ function holderIn(value: Bytes): string | undefined {
   }
 }
 
-function LeaseList(shown: Shown): JSX.Element {
-  const { leases, leaseCount, order, isRestricted } = shown.leases;
+function LeaseList(props: LeaseViewProps): JSX.Element {
+  const { leases, leaseCount, order, isRestricted } = props.leases;
   const list = useButtonList<HTMLUListElement>();
-  const first = order === "expiry" ? "earliest expiry first" : "shortest TTL first";
+  const orderLabel = order === "expiry" ? "earliest expiry first" : "shortest TTL first";
   return (
     <>
       <h2>
-        Leases <span class="quiet">{leaseCount > 0 && `${count(leaseCount)}, ${first}`}</span>
+        Leases <span class="quiet">{leaseCount > 0 && `${count(leaseCount)}, ${orderLabel}`}</span>
       </h2>
-      {leaseCount === 0 && <p class="quiet">{noneOf("leases", shown.leases)}</p>}
+      {leaseCount === 0 && <p class="quiet">{emptyListText("leases", props.leases)}</p>}
       {leaseCount > 0 && isRestricted && <p class="quiet">Showing only leases whose keys you can read.</p>}
       <ul class="lease-list" {...list}>
         {leases.map((lease) => (
-          <LeaseRow key={lease.id} lease={lease} {...shown} />
+          <LeaseRow key={lease.id} lease={lease} {...props} />
         ))}
       </ul>
       {leaseCount > leases.length && <p class="quiet">and {count(leaseCount - leases.length)} more</p>}
@@ -162,7 +163,7 @@ function LeaseRow({
   leases,
   now,
   select,
-}: Shown & { readonly lease: ListedLease }): JSX.Element {
+}: LeaseViewProps & { readonly lease: ListedLease }): JSX.Element {
   return (
     <li class="line">
       {key === undefined || key.isCut ? (
@@ -170,7 +171,7 @@ function LeaseRow({
           {key === undefined ? "no key" : "a long key"}, <code>{id}</code>
         </span>
       ) : (
-        <button type="button" class="plain code" title={nameOf(key.bytes)} onClick={() => select(key.bytes)}>
+        <button type="button" class="plain code" title={formatKey(key.bytes)} onClick={() => select(key.bytes)}>
           <KeyName bytes={key.bytes} />
         </button>
       )}
@@ -181,6 +182,6 @@ function LeaseRow({
   );
 }
 
-function shownOf({ bytes, isCut }: Excerpt): Bytes {
-  return isCut ? beginningOf(bytes, bytes.length - 1) : bytes;
+function withEllipsisIfCut({ bytes, isCut }: Excerpt): Bytes {
+  return isCut ? truncateBytes(bytes, bytes.length - 1) : bytes;
 }

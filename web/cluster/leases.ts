@@ -19,7 +19,7 @@ export function timeLeft(leases: Leases | undefined, lease: string, now: number)
 }
 
 /** Returns the text for an empty list, qualified if the overview may be stale or limited by permissions. */
-export function noneOf(what: "contests" | "leases", { isCurrent, isRestricted }: LeaseOverview): string {
+export function emptyListText(what: "contests" | "leases", { isCurrent, isRestricted }: LeaseOverview): string {
   const among = isRestricted ? " among the keys that you can read" : "";
   const noun = what === "contests" ? "locks or elections" : "leases";
   if (!isCurrent) return `This member knows of no ${noun}${among}.`;

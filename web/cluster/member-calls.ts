@@ -28,7 +28,7 @@ const ANSWER_BYTES_MAX = 8_000_000;
 const STATUS_TIMEOUT_MS = 2500;
 const OVERVIEW_TIMEOUT_MS = 15_000;
 /** The maximum number of lease TTLs per request. See src/server/ui/serve-ui.ts. */
-const TIMED_MAX = 300;
+const LEASE_TTLS_MAX = 300;
 
 export interface KeyValue {
   readonly key: Bytes;
@@ -58,7 +58,7 @@ export interface WatchResult {
   readonly events?: readonly { readonly type?: "DELETE"; readonly kv?: JsonKeyValue }[];
 }
 
-export function keyValueOf(kv: JsonKeyValue): KeyValue {
+export function decodeKeyValue(kv: JsonKeyValue): KeyValue {
   return {
     key: fromBase64(kv.key),
     value: fromBase64(kv.value),
@@ -110,9 +110,9 @@ export class MemberCalls {
     return this.#get("rights", OVERVIEW_TIMEOUT_MS);
   }
 
-  /** `timed` lists additional leases whose remaining time is needed, by hexadecimal id. */
-  leases(timed: readonly string[]): Promise<LeaseOverview> {
-    const query = new URLSearchParams(timed.slice(0, TIMED_MAX).map((id): [string, string] => ["time", id]));
+  /** `leaseIds` lists additional leases whose remaining time is needed, by hexadecimal id. */
+  leases(leaseIds: readonly string[]): Promise<LeaseOverview> {
+    const query = new URLSearchParams(leaseIds.slice(0, LEASE_TTLS_MAX).map((id): [string, string] => ["time", id]));
     return this.#get(`leases?${query}`, OVERVIEW_TIMEOUT_MS);
   }
 
@@ -132,14 +132,14 @@ export class MemberCalls {
   }
 
   /** POST /v3/PATH. Rejects with CallError. */
-  async call<Answer>(path: string, question: object = {}): Promise<Answer> {
-    const response = await this.open(path, question);
+  async call<Answer>(path: string, request: object = {}): Promise<Answer> {
+    const response = await this.open(path, request);
     return JSON.parse(await boundedText(response));
   }
 
   /** Like `call`, for a streaming response. */
-  open(path: string, question: object, signal?: AbortSignal): Promise<Response> {
-    const init = { method: "POST", headers: this.#headers(), body: JSON.stringify(question) };
+  open(path: string, request: object, signal?: AbortSignal): Promise<Response> {
+    const init = { method: "POST", headers: this.#headers(), body: JSON.stringify(request) };
     return fetchOrThrow(`../v3/${path}`, signal === undefined ? init : { ...init, signal });
   }
 
@@ -158,7 +158,7 @@ export class MemberCalls {
       },
     );
     const { header, kvs = [], count = 0 } = answer;
-    return { kvs: kvs.map(keyValueOf), count: Number(count), revision: Number(header?.revision ?? 0) };
+    return { kvs: kvs.map(decodeKeyValue), count: Number(count), revision: Number(header?.revision ?? 0) };
   }
 
   async #get<Answer>(path: string, timeoutMs: number): Promise<Answer> {
@@ -181,7 +181,7 @@ async function fetchOrThrow(path: string, init: RequestInit): Promise<Response> 
   }
   if (response.ok) return response;
   const text = await response.text();
-  throw new CallError(response.status, reasonIn(text));
+  throw new CallError(response.status, parseErrorMessage(text));
 }
 
 function noAnswer(): CallError {
@@ -189,7 +189,7 @@ function noAnswer(): CallError {
 }
 
 /** Extracts the message from an error response. The gateway sends JSON, while other errors are plain text. */
-function reasonIn(text: string): string {
+function parseErrorMessage(text: string): string {
   try {
     const { message, error } = JSON.parse(text);
     return message ?? error?.message ?? String(error);
@@ -201,7 +201,7 @@ function reasonIn(text: string): string {
 async function boundedText(response: Response): Promise<string> {
   const decoder = new TextDecoder();
   let text = "";
-  for await (const piece of piecesOf(response)) {
+  for await (const piece of readChunks(response)) {
     text += decoder.decode(piece, { stream: true });
     if (text.length > ANSWER_BYTES_MAX) throw new CallError(413, "the response is too large for the web UI");
   }
@@ -209,7 +209,7 @@ async function boundedText(response: Response): Promise<string> {
 }
 
 /** Iterates over a response body, because Safari's streams aren't iterable. Leaving the loop cancels the response. */
-async function* piecesOf(response: Response): AsyncGenerator<Uint8Array, void, undefined> {
+async function* readChunks(response: Response): AsyncGenerator<Uint8Array, void, undefined> {
   const reader = response.body?.getReader();
   if (reader === undefined) return;
   try {
@@ -224,10 +224,10 @@ async function* piecesOf(response: Response): AsyncGenerator<Uint8Array, void, u
 }
 
 /** The messages of a stream: each is a line {"result": ...} or {"error": ...}. */
-export async function* resultsOf<Result>(response: Response): AsyncGenerator<Result, void, undefined> {
+export async function* readResults<Result>(response: Response): AsyncGenerator<Result, void, undefined> {
   const decoder = new TextDecoder();
   let rest = "";
-  for await (const piece of piecesOf(response)) {
+  for await (const piece of readChunks(response)) {
     const lines = (rest + decoder.decode(piece, { stream: true })).split("\n");
     rest = lines.pop() ?? "";
     for (const line of lines) {

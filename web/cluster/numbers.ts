@@ -1,14 +1,14 @@
 // Formatting of numbers and times.
 
-const WHOLE = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
+const INTEGER_FORMAT = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 
 /** Formats an integer, such as "9,841". */
 export function count(value: number): string {
-  return WHOLE.format(value);
+  return INTEGER_FORMAT.format(value);
 }
 
 /** Formats a count with a noun, such as "1 key" or "300 keys". */
-export function counted(value: number, noun: string): string {
+export function pluralize(value: number, noun: string): string {
   return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
 }
 
@@ -36,7 +36,7 @@ export function ago(ms: number): string {
   const seconds = Math.round(ms / 1000);
   if (seconds < 1) return "just now";
   if (seconds < 60) return `${seconds} s ago`;
-  return `${counted(Math.round(seconds / 60), "minute")} ago`;
+  return `${pluralize(Math.round(seconds / 60), "minute")} ago`;
 }
 
 const WORDS = ["none", "one", "two", "three", "four", "five", "six"];

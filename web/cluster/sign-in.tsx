@@ -12,15 +12,15 @@ export interface SignInProps {
 
 export function SignIn({ calls, done, wasSignedIn }: SignInProps): JSX.Element {
   const [problem, setProblem] = useState(wasSignedIn ? "You are no longer signed in." : "");
-  const [isAsking, setAsking] = useState(false);
+  const [isSubmitting, setSubmitting] = useState(false);
   const name = useRef<HTMLInputElement>(null);
   // `autofocus` works only once per document.
   useLayoutEffect(() => name.current?.focus(), []);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
-    if (isAsking) return;
+    if (isSubmitting) return;
     const form = new FormData(event.currentTarget as HTMLFormElement);
-    setAsking(true);
+    setSubmitting(true);
     try {
       await calls.signIn(String(form.get("name")), String(form.get("password")));
       await done();
@@ -32,7 +32,7 @@ export function SignIn({ calls, done, wasSignedIn }: SignInProps): JSX.Element {
           : errorText(error.message),
       );
     }
-    setAsking(false);
+    setSubmitting(false);
   };
   return (
     <main>
@@ -50,7 +50,7 @@ export function SignIn({ calls, done, wasSignedIn }: SignInProps): JSX.Element {
         <p class="problem" role="alert">
           {problem}
         </p>
-        <button type="submit" class="button main" aria-disabled={isAsking}>
+        <button type="submit" class="button main" aria-disabled={isSubmitting}>
           Sign in
         </button>
       </form>

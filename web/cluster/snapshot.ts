@@ -1,6 +1,6 @@
 // Downloads a snapshot of the store as a file.
-import { arrayOf, fromBase64 } from "./bytes.ts";
-import { type MemberCalls, resultsOf } from "./member-calls.ts";
+import { fromBase64, toUint8Array } from "./bytes.ts";
+import { type MemberCalls, readResults } from "./member-calls.ts";
 
 /**
  * Saves the file through the browser. Chunks are handed over as they arrive, so that the browser can spill them to
@@ -11,8 +11,8 @@ export async function saveSnapshot(
   { name, received }: { readonly name: string; readonly received: (bytes: number) => void },
 ): Promise<void> {
   let file = new Blob();
-  for await (const { blob } of resultsOf<{ blob?: string }>(await calls.open("maintenance/snapshot", {}))) {
-    file = new Blob([file, arrayOf(fromBase64(blob))]);
+  for await (const { blob } of readResults<{ blob?: string }>(await calls.open("maintenance/snapshot", {}))) {
+    file = new Blob([file, toUint8Array(fromBase64(blob))]);
     received(file.size);
   }
   const link = document.createElement("a");

@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { CallError } from "./member-calls.ts";
 
-const EVERY_MS = 4000;
+const POLL_INTERVAL_MS = 4000;
 const RETRY_MS = 1000;
 
 export interface Polled<Answer> {
@@ -12,31 +12,31 @@ export interface Polled<Answer> {
   readonly error?: CallError;
 }
 
-/** Polls with the most recently passed `ask` function. A change of `trigger` causes an immediate request. */
-export function usePolled<Answer>(ask: () => Promise<Answer>, trigger?: unknown): Polled<Answer> {
+/** Polls with the most recently passed `request` function. A change of `trigger` causes an immediate request. */
+export function usePolled<Answer>(request: () => Promise<Answer>, trigger?: unknown): Polled<Answer> {
   const [polled, setPolled] = useState<Polled<Answer>>({});
-  const newest = useRef(ask);
-  newest.current = ask;
+  const latestRequest = useRef(request);
+  latestRequest.current = request;
   useEffect(() => {
     let timer = 0;
-    let isOver = false;
+    let isCancelled = false;
     const poll = async (): Promise<void> => {
       let pauseMs = RETRY_MS;
       try {
         if (!document.hidden) {
-          const answer = await newest.current();
-          if (!isOver) setPolled({ answer });
-          pauseMs = EVERY_MS;
+          const answer = await latestRequest.current();
+          if (!isCancelled) setPolled({ answer });
+          pauseMs = POLL_INTERVAL_MS;
         }
       } catch (error) {
         if (!(error instanceof CallError)) throw error;
-        if (!isOver) setPolled(({ answer }) => ({ answer, error }));
+        if (!isCancelled) setPolled(({ answer }) => ({ answer, error }));
       }
-      if (!isOver) timer = window.setTimeout(poll, pauseMs);
+      if (!isCancelled) timer = window.setTimeout(poll, pauseMs);
     };
     void poll();
     return () => {
-      isOver = true;
+      isCancelled = true;
       clearTimeout(timer);
     };
   }, [trigger]);

@@ -3,9 +3,9 @@
 import type { Action, Decision, MemberRequest } from "../../src/lab/simulator/index.ts";
 
 /** One user action, such as crashing a1 at 1060 ms. In a link, this is written as `crash:a1@1060`. */
-export interface Act {
+export interface UserAction {
   readonly verb: Verb;
-  /** The arguments; SHAPES lists them for each verb. */
+  /** The arguments; ARGUMENT_PATTERNS lists them for each verb. */
   readonly args: readonly string[];
   /** Virtual time in milliseconds. */
   readonly at: number;
@@ -28,7 +28,7 @@ const VALUE = /^.{0,1000}$/s;
 const NUMBER = /^\d{1,9}$/;
 
 /** The arguments of each verb, in order. */
-const SHAPES = {
+const ARGUMENT_PATTERNS = {
   crash: [MEMBER],
   restart: [MEMBER],
   pause: [MEMBER],
@@ -60,34 +60,34 @@ const SHAPES = {
   lead: [MEMBER, MEMBER],
 } as const satisfies Record<string, readonly RegExp[]>;
 
-export type Verb = keyof typeof SHAPES;
+export type Verb = keyof typeof ARGUMENT_PATTERNS;
 
 function isVerb(verb: string): verb is Verb {
-  return Object.hasOwn(SHAPES, verb);
+  return Object.hasOwn(ARGUMENT_PATTERNS, verb);
 }
 
 /** Formats an act for a link. */
-export function formatAct({ verb, args, at }: Act): string {
+export function formatAction({ verb, args, at }: UserAction): string {
   // These characters are readable and safe in a URL's fragment.
-  const plain = (arg: string) => encodeURIComponent(arg).replaceAll("%2B", "+").replaceAll("%3E", ">");
-  return `${[verb, ...args.map(plain)].join(":")}@${at}`;
+  const encodeArgument = (arg: string) => encodeURIComponent(arg).replaceAll("%2B", "+").replaceAll("%3E", ">");
+  return `${[verb, ...args.map(encodeArgument)].join(":")}@${at}`;
 }
 
-/** Parses the output of `formatAct`. Returns undefined if the text is invalid. */
-export function parseAct(text: string): Act | undefined {
+/** Parses the output of `formatAction`. Returns undefined if the text is invalid. */
+export function parseAction(text: string): UserAction | undefined {
   const [, what = "", time = ""] = /^(.*)@(\d{1,8}(?:\.\d{1,3})?)$/s.exec(text) ?? [];
   const [verb = "", ...encoded] = what.split(":");
   if (!isVerb(verb)) return undefined;
   const args = encoded.map(decoded);
-  const shape: readonly RegExp[] = SHAPES[verb];
+  const shape: readonly RegExp[] = ARGUMENT_PATTERNS[verb];
   const fits = args.length === shape.length && shape.every((pattern, at) => pattern.test(args[at] ?? "\n"));
   return fits ? { verb, args, at: Number(time) } : undefined;
 }
 
 /** Parses acts in the notation of links, separated by spaces. Throws if one is invalid. */
-export function actsFrom(text: string): readonly Act[] {
+export function parseActions(text: string): readonly UserAction[] {
   return text.split(" ").map((each) => {
-    const act = parseAct(each);
+    const act = parseAction(each);
     if (act === undefined) throw new RangeError(`${each} is not a valid action`);
     return act;
   });
@@ -102,13 +102,13 @@ function decoded(text: string): string {
 }
 
 /** Describes an act for a label on the time axis, or for a branch's name. */
-export function describeAct({ verb, args }: Act): string {
+export function describeAction({ verb, args }: UserAction): string {
   const [one = "", two = "", three = "", four = "", five = ""] = args;
   switch (verb) {
     case "cut":
       return LINK.test(one)
         ? `cut ${one.replace(/[->]/, (sign) => (sign === ">" ? " → " : "–"))}`
-        : `cut off ${listOf(one.split("+"))}`;
+        : `cut off ${formatList(one.split("+"))}`;
     case "heal":
       return one === "all" ? "heal" : `heal ${one.replace(/[->]/, "–")}`;
     case "drop":
@@ -148,38 +148,38 @@ export function describeAct({ verb, args }: Act): string {
 }
 
 /** Joins names into an English list, such as "a1, a2 and a3". */
-export function listOf(names: readonly string[]): string {
+export function formatList(names: readonly string[]): string {
   return names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }
 
 /** The members that the acts add to the initial ones. */
-export function addedBy(acts: readonly Act[]): readonly string[] {
+export function addedMembers(acts: readonly UserAction[]): readonly string[] {
   return [...new Set(acts.flatMap(({ verb, args }) => (verb === "add" ? args.slice(1) : [])))];
 }
 
 /** The simulator's decisions for the acts. `members` includes those that are added later. */
 export function decisionsOf(
-  acts: readonly Act[],
+  acts: readonly UserAction[],
   { members, clients }: { readonly members: readonly string[]; readonly clients: number },
 ): readonly Decision[] {
   const inOrder = acts.toSorted((one, other) => one.at - other.at);
   const cut = new Set<string>();
-  let asked = 0;
-  return inOrder.flatMap((act, place): readonly Decision[] => {
+  let operationCount = 0;
+  return inOrder.flatMap((act, index): readonly Decision[] => {
     const { verb, args, at } = act;
     const [node = "", two = "", three = "", four = "", five = ""] = args;
-    const later = inOrder.slice(place + 1);
+    const later = inOrder.slice(index + 1);
     /** The time until this member is brought back. */
     const until = (end: Verb) =>
       (later.find((other) => other.verb === end && other.args[0] === node)?.at ?? A_DAY_MS) - at;
-    const request = (asks: MemberRequest): Action[] => [{ type: "request", at, node, request: asks }];
-    const client = () => `c${(asked++ % clients) + 1}`;
+    const request = (body: MemberRequest): Action[] => [{ type: "request", at, node, request: body }];
+    const client = () => `c${(operationCount++ % clients) + 1}`;
     switch (verb) {
       case "crash":
         return [{ type: "crash", at, node, downMs: until("restart") }];
       case "restart":
         // For a member that is down, this only ends its crash.
-        return isDown(inOrder.slice(0, place), node) ? [] : [{ type: "crash", at, node, downMs: RESTART_MS }];
+        return isDown(inOrder.slice(0, index), node) ? [] : [{ type: "crash", at, node, downMs: RESTART_MS }];
       case "pause":
         return [{ type: "pause", at, node, ms: until("resume") }];
       case "resume":
@@ -235,7 +235,7 @@ export function decisionsOf(
   });
 }
 
-function isDown(before: readonly Act[], member: string): boolean {
+function isDown(before: readonly UserAction[], member: string): boolean {
   const last = before.findLast(({ verb, args }) => (verb === "crash" || verb === "restart") && args[0] === member);
   return last?.verb === "crash";
 }

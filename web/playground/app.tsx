@@ -5,15 +5,15 @@ import type { Recording } from "../../src/lab/explain/index.ts";
 import { fileUrl } from "../shared/file-url.ts";
 import { KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
-import { Words } from "../shared/words.tsx";
+import { PhraseText } from "../shared/words.tsx";
 import { BreakPanel } from "./bugs/break-panel.tsx";
 import { demonstrationOf } from "./bugs/demonstrations.ts";
-import { planOf, save, saveCommandFor } from "./files.ts";
-import { KEYS, press } from "./keys.ts";
+import { planFromScenario, save, saveCommandFor } from "./files.ts";
+import { handleShortcut, SHORTCUTS } from "./keys.ts";
 import { LessonRun } from "./lessons/index.ts";
 import { LessonList, Welcome } from "./lessons/lesson-list.tsx";
 import { LessonHeadline, LessonPanel } from "./lessons/lesson-panel.tsx";
-import { answersAt, verdictAt } from "./linearizability.ts";
+import { countAnswers, verdictAt } from "./linearizability.ts";
 import { formatLink, readLink } from "./link.ts";
 import { ActionBar, cutAt } from "./panels/action-bar.tsx";
 import { Controls } from "./panels/controls.tsx";
@@ -24,7 +24,7 @@ import { TimeAxis } from "./panels/time-axis.tsx";
 import { VersionDialog, type VersionQuestion } from "./panels/version-dialog.tsx";
 import { Playground } from "./playground.ts";
 import { Clients } from "./stage/clients.tsx";
-import { chipsAt, momentAt } from "./stage/moment.ts";
+import { messageChipsAt, momentAt } from "./stage/moment.ts";
 import { requestsAt } from "./stage/requests.ts";
 import { Stage } from "./stage/stage.tsx";
 import type { Selection } from "./suggestions.ts";
@@ -57,10 +57,10 @@ export function App(): JSX.Element {
   const { recording, readings, at, plan, notice } = playground;
   const moment = useMemo(() => momentAt(recording, at, readings), [recording, recording.eventCount, at]);
   const requests = useMemo(() => requestsAt(recording, moment.event), [recording, moment.event]);
-  const chips = useMemo(() => chipsAt(recording, moment), [moment]);
+  const chips = useMemo(() => messageChipsAt(recording, moment), [moment]);
   const { members } = moment;
   const size = members.length || plan.size;
-  const { headline, badge, broken, harms } = useNarration(playground, moment);
+  const { headline, badge, broken: brokenRuleStory, harms: anomalies } = useNarration(playground, moment);
   // Open the "Break it" panel when a link points to one of its demonstrations.
   const demonstration = demonstrationOf(plan);
   useEffect(() => {
@@ -70,7 +70,13 @@ export function App(): JSX.Element {
   const detail = headline?.detail;
   const beforeRun = question === undefined ? `Simulating ${plan.size} members` : "The run has not started";
   useKeys((event) => {
-    return press(event, { playground, members, selection, select, toggleHelp: () => setShowsKeys((shows) => !shows) });
+    return handleShortcut(event, {
+      playground,
+      members,
+      selection,
+      select,
+      toggleHelp: () => setShowsKeys((shows) => !shows),
+    });
   });
   const openPanel = (): JSX.Element | undefined => {
     if (panel === "lessons") return <LessonList playground={playground} close={closePanel} />;
@@ -82,7 +88,7 @@ export function App(): JSX.Element {
     <>
       <TopBar
         page="playground"
-        places={{ playground: "index.html", trace: "trace.html" }}
+        pageUrls={{ playground: "index.html", trace: "trace.html" }}
         facts={[size === 1 ? "1 member" : `${size} members`, `seed ${plan.seed}`]}
       >
         <div class="extras">
@@ -113,10 +119,10 @@ export function App(): JSX.Element {
           <header class="headline">
             <div>
               <h1 aria-live={playground.isPlaying ? "off" : "polite"}>
-                {headline === undefined ? beforeRun : <Words phrase={headline.title} />}
+                {headline === undefined ? beforeRun : <PhraseText phrase={headline.title} />}
               </h1>
               <p class="second" data-is-notice={notice !== undefined || undefined}>
-                {notice ?? (detail === undefined ? "" : <Words phrase={detail} />)}
+                {notice ?? (detail === undefined ? "" : <PhraseText phrase={detail} />)}
               </p>
             </div>
             {badge === undefined ? (
@@ -132,7 +138,7 @@ export function App(): JSX.Element {
               moment={moment}
               chips={chips}
               requests={requests}
-              harms={harms}
+              harms={anomalies}
               selection={selection}
               select={select}
               hidesVerdicts={lesson?.hasOpenQuestion === true}
@@ -143,7 +149,7 @@ export function App(): JSX.Element {
                 else playground.act(act);
               }}
             />
-            <Clients recording={recording} requests={requests} harms={harms} event={moment.event} />
+            <Clients recording={recording} requests={requests} harms={anomalies} event={moment.event} />
             {(lesson === undefined || lesson.phase === "left" || selection !== undefined) && (
               <ActionBar
                 playground={playground}
@@ -157,7 +163,13 @@ export function App(): JSX.Element {
           {lesson !== undefined ? (
             <LessonPanel run={lesson} />
           ) : (
-            <SidePanel playground={playground} moment={moment} selection={selection} files={files} broken={broken}>
+            <SidePanel
+              playground={playground}
+              moment={moment}
+              selection={selection}
+              files={files}
+              brokenRuleStory={brokenRuleStory}
+            >
               {openPanel()}
             </SidePanel>
           )}
@@ -168,14 +180,14 @@ export function App(): JSX.Element {
         </footer>
       </main>
       {question !== undefined && <VersionDialog {...question} />}
-      {showsKeys && <KeysDialog keys={KEYS} onClose={() => setShowsKeys(false)} />}
+      {showsKeys && <KeysDialog keys={SHORTCUTS} onClose={() => setShowsKeys(false)} />}
     </>
   );
 }
 
 /** The result of the checks up to this moment. The rules of Raft are checked at every step. */
 function Verdict({ recording, event }: { readonly recording: Recording; readonly event: number }): JSX.Element {
-  const answers = answersAt(recording, event);
+  const answers = countAnswers(recording, event);
   const verdict = useMemo(() => verdictAt(recording, event), [recording, answers]);
   return (
     <p class="verdict">
@@ -229,38 +241,38 @@ function usePlayground(): {
   readonly files: RunFiles;
 } {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
-  const all = useMemo(() => {
+  const session = useMemo(() => {
     const worker = startWorker();
-    const made = new Playground({ order: (order: WorkerCommand) => worker.postMessage(order) }, () =>
+    const model = new Playground({ command: (order: WorkerCommand) => worker.postMessage(order) }, () =>
       redraw(undefined),
     );
     worker.addEventListener("message", async ({ data }: MessageEvent<WorkerEvent>) => {
-      if ("run" in data) made.onWorkerEvent(data);
-      else if (data.type === "written") save(data, made.plan.seed);
-      else if (data.type === "read") made.open(await planOf(data.scenario, data.remark), 0);
-      else if (data.type === "unreadable") made.showNotice(data.reason);
+      if ("run" in data) model.onWorkerEvent(data);
+      else if (data.type === "written") save(data, model.plan.seed);
+      else if (data.type === "read") model.open(await planFromScenario(data.scenario, data.remark), 0);
+      else if (data.type === "unreadable") model.showNotice(data.reason);
     });
     const files = {
-      save: async () => worker.postMessage(await saveCommandFor(made)),
+      save: async () => worker.postMessage(await saveCommandFor(model)),
       open: async (file: File) => worker.postMessage({ type: "read", text: await file.text(), file: file.name }),
     };
-    return { playground: made, files };
+    return { playground: model, files };
   }, []);
   useEffect(() => {
-    const over = (event: DragEvent) => event.preventDefault();
+    const onDragOver = (event: DragEvent) => event.preventDefault();
     const drop = (event: DragEvent) => {
       event.preventDefault();
       const file = event.dataTransfer?.files[0];
-      if (file !== undefined) all.files.open(file);
+      if (file !== undefined) session.files.open(file);
     };
-    addEventListener("dragover", over);
+    addEventListener("dragover", onDragOver);
     addEventListener("drop", drop);
     return () => {
-      removeEventListener("dragover", over);
+      removeEventListener("dragover", onDragOver);
       removeEventListener("drop", drop);
     };
   }, []);
-  return all;
+  return session;
 }
 
 /** Keeps the URL in sync with the run and the time, and opens any URL that the visitor enters. */
@@ -271,10 +283,10 @@ function useLink(
   const [link, setLink] = useState("#");
   const [question, setQuestion] = useState<VersionQuestion>();
   /** The URL fragment that the page last opened or wrote. Any other fragment was entered by the user. */
-  const own = useRef<string>(undefined);
+  const ownHash = useRef<string>(undefined);
   useEffect(() => {
     /** Asks whether to run a link from another version. Never resolves if the user enters another URL first. */
-    const ask = async (version: string): Promise<boolean> => {
+    const confirmVersion = async (version: string): Promise<boolean> => {
       playground.isPlaying = false;
       const shouldRun = await new Promise<boolean>((answer) => setQuestion({ version, answer }));
       setQuestion(undefined);
@@ -288,25 +300,25 @@ function useLink(
         await files.open(new File([await response.text()], file.replace(/.*\//s, "")));
         return;
       }
-      const { plan, at, progress, version, misread } = await readLink(hash);
-      if (version !== undefined && version !== KEELSON_VERSION && !(await ask(version))) return show("");
+      const { plan, at, progress, version, unrecognized } = await readLink(hash);
+      if (version !== undefined && version !== KEELSON_VERSION && !(await confirmVersion(version))) return show("");
       if (progress === undefined) {
-        playground.follow(undefined);
+        playground.setGuide(undefined);
         playground.open(plan, at);
         playground.isPlaying = hash === "";
       } else LessonRun.resume(playground, progress, { plan, at });
-      if (misread.length > 0) {
+      if (unrecognized.length > 0) {
         // Playing would clear the notice.
         playground.isPlaying = false;
-        playground.showNotice(`These parts of the link were not recognized: ${misread.join(", ")}`);
+        playground.showNotice(`These parts of the link were not recognized: ${unrecognized.join(", ")}`);
       }
     };
     const open = async () => {
       const { hash } = location;
       setQuestion(undefined);
-      if (hash === own.current) return;
+      if (hash === ownHash.current) return;
       await show(hash).finally(() => {
-        own.current = hash;
+        ownHash.current = hash;
       });
     };
     open();
@@ -317,14 +329,14 @@ function useLink(
     let written = "";
     const timer = setInterval(async () => {
       const { hash } = location;
-      if (playground.reachedMs === 0 || hash !== own.current) return;
+      if (playground.reachedMs === 0 || hash !== ownHash.current) return;
       const { plan, at } = playground;
-      const made = await formatLink({ plan, at, progress: LessonRun.of(playground)?.progress }, KEELSON_VERSION);
-      if (made === written || hash !== location.hash) return;
-      written = made;
-      history.replaceState(null, "", made);
-      own.current = location.hash;
-      setLink(made);
+      const fragment = await formatLink({ plan, at, progress: LessonRun.of(playground)?.progress }, KEELSON_VERSION);
+      if (fragment === written || hash !== location.hash) return;
+      written = fragment;
+      history.replaceState(null, "", fragment);
+      ownHash.current = location.hash;
+      setLink(fragment);
     }, LINK_EVERY_MS);
     return () => clearInterval(timer);
   }, []);
@@ -346,20 +358,20 @@ function usePlay(playground: Playground): void {
       return () => clearInterval(timer);
     }
     let [frame, before] = [0, performance.now()];
-    const show = (now: number) => {
+    const onFrame = (now: number) => {
       // A frame may arrive after playback has stopped. A page that was hidden resumes where it was.
       if (playground.isPlaying) playground.advance(Math.min(100, now - before));
       before = now;
-      frame = requestAnimationFrame(show);
+      frame = requestAnimationFrame(onFrame);
     };
-    frame = requestAnimationFrame(show);
+    frame = requestAnimationFrame(onFrame);
     return () => cancelAnimationFrame(frame);
   }, [isPlaying, hasRun]);
 }
 
-function useKeys(pressed: (event: KeyboardEvent) => boolean): void {
-  const latest = useRef(pressed);
-  latest.current = pressed;
+function useKeys(onKeyDown: (event: KeyboardEvent) => boolean): void {
+  const latest = useRef(onKeyDown);
+  latest.current = onKeyDown;
   useLayoutEffect(() => {
     const listen = (event: KeyboardEvent) => {
       if (latest.current(event)) event.preventDefault();

@@ -6,14 +6,14 @@ import type { Playground } from "./playground.ts";
 import type { WorkerCommand, WorkerEvent } from "./worker-messages.ts";
 
 /** The first line of a saved file is a link that restores the visitor's acts. */
-const REMARK = "Playground: ";
+const LINK_COMMENT_PREFIX = "Playground: ";
 /** A saved run continues this long after the displayed time. */
-const AFTER_MS = 100;
+const SAVE_MARGIN_MS = 100;
 
 /** Builds the command that makes the worker write the displayed run as a file. */
 export async function saveCommandFor(playground: Playground): Promise<WorkerCommand> {
-  const untilMs = Math.ceil(playground.at) + AFTER_MS;
-  const remark = `${REMARK}${await formatLink(playground, KEELSON_VERSION)}`;
+  const untilMs = Math.ceil(playground.at) + SAVE_MARGIN_MS;
+  const remark = `${LINK_COMMENT_PREFIX}${await formatLink(playground, KEELSON_VERSION)}`;
   return { type: "write", scenario: playground.scenario(untilMs), remark };
 }
 
@@ -30,12 +30,12 @@ export function save({ text }: Extract<WorkerEvent, { type: "written" }>, seed: 
  * Returns the plan for a scenario file. An unmodified file saved by the playground restores the user's actions. Any
  * other file is opened as a plain scenario.
  */
-export async function planOf(scenario: Scenario, remark: string): Promise<Plan> {
+export async function planFromScenario(scenario: Scenario, remark: string): Promise<Plan> {
   const { seed, settings, decisions } = scenario;
-  if (remark.startsWith(REMARK)) {
-    const { plan } = await readLink(remark.slice(REMARK.length));
-    const same = scenarioFor(plan, settings.safetyMs);
-    if (JSON.stringify(same.decisions) === JSON.stringify(decisions) && same.seed === seed) return plan;
+  if (remark.startsWith(LINK_COMMENT_PREFIX)) {
+    const { plan } = await readLink(remark.slice(LINK_COMMENT_PREFIX.length));
+    const rebuilt = scenarioFor(plan, settings.safetyMs);
+    if (JSON.stringify(rebuilt.decisions) === JSON.stringify(decisions) && rebuilt.seed === seed) return plan;
   }
   return { seed, size: settings.voters.length, acts: [], opened: scenario };
 }

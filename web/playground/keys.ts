@@ -1,5 +1,5 @@
 // The keyboard shortcuts.
-import type { KeyList } from "../shared/keys-dialog.tsx";
+import type { ShortcutList } from "../shared/keys-dialog.tsx";
 import type { Playground } from "./playground.ts";
 import type { Selection } from "./suggestions.ts";
 
@@ -12,7 +12,7 @@ export interface KeyTargets {
 }
 
 /** The list that `?` shows. */
-export const KEYS: KeyList = [
+export const SHORTCUTS: ShortcutList = [
   ["← →", "previous, next event; with Shift: only the selected member's events"],
   ["Space", "play or pause"],
   ["E C V", "next election, commit, violation; with Shift: previous"],
@@ -25,7 +25,7 @@ export const KEYS: KeyList = [
 ];
 
 /** Handles a key press. Returns whether the key is a shortcut. */
-export function press(event: KeyboardEvent, targets: KeyTargets): boolean {
+export function handleShortcut(event: KeyboardEvent, targets: KeyTargets): boolean {
   const { playground, select, selection } = targets;
   if (event.ctrlKey || event.metaKey || event.altKey) return false;
   if (event.target instanceof Element && event.target.closest("input, select, textarea")) return false;
@@ -84,8 +84,8 @@ export function press(event: KeyboardEvent, targets: KeyTargets): boolean {
 
 function selectNext({ members, selection, select }: KeyTargets, direction: 1 | -1): void {
   const outside = direction === 1 ? -1 : members.length;
-  const place = selection?.kind === "member" ? members.indexOf(selection.member) : outside;
-  const member = members[Math.min(members.length - 1, Math.max(0, place + direction))];
+  const index = selection?.kind === "member" ? members.indexOf(selection.member) : outside;
+  const member = members[Math.min(members.length - 1, Math.max(0, index + direction))];
   if (member === undefined) return;
   select({ kind: "member", member });
   document.querySelector<HTMLElement>(`[data-member="${member}"]`)?.focus();

@@ -11,7 +11,7 @@ const STEPS_MAX = 50_000;
 const ANSWERS_MAX = 500;
 
 /** The number of operations that have completed successfully up to an event. */
-export function answersAt(recording: Recording, event: number): number {
+export function countAnswers(recording: Recording, event: number): number {
   return recording.operations.all.filter(
     ({ returned, returnedEvent = Number.POSITIVE_INFINITY }) => returned?.outcome === "ok" && returnedEvent <= event,
   ).length;
@@ -29,9 +29,9 @@ export function verdictAt(recording: Recording, event: number): "linearizable" |
     .map(({ line }) => line);
   if (lines.length === 0 || lines.length > 2 * ANSWERS_MAX) return undefined;
   const run = { type: "run", at: 0, format: TRACE_FORMAT, version: TRACE_VERSION };
-  const read = readTraceHistory([run, ...lines].map((line) => JSON.stringify(line)).join("\n"));
-  if (read.kind !== "history") return undefined;
-  const { verdict } = checkRecorded(read.history, { stepsMax: STEPS_MAX });
+  const parsed = readTraceHistory([run, ...lines].map((line) => JSON.stringify(line)).join("\n"));
+  if (parsed.kind !== "history") return undefined;
+  const { verdict } = checkRecorded(parsed.history, { stepsMax: STEPS_MAX });
   if (verdict === "linearizable") return "linearizable";
   return verdict === "not-linearizable" ? "not linearizable" : undefined;
 }

@@ -1,10 +1,10 @@
 // Links to a moment of a run: seed, size, the visitor's acts and the time. Short links are readable; long ones are
 // compressed.
 import type { Scenario } from "../../src/lab/simulator/index.ts";
-import { formatAct, parseAct } from "./acts.ts";
+import { formatAction, parseAction } from "./acts.ts";
 import { plantedBugs } from "./bugs/planted-bugs.ts";
 import { lessons, type Progress } from "./lessons/index.ts";
-import { FIRST_PLAN, keyOf, type Plan, SIZES } from "./plan.ts";
+import { DEFAULT_PLAN, type Plan, planKey, SIZES } from "./plan.ts";
 
 /** The run and the time that a link opens. */
 export interface LinkTarget {
@@ -16,11 +16,11 @@ export interface LinkTarget {
 }
 
 /** A parsed link. */
-export interface ReadLink extends LinkTarget {
+export interface ParsedLink extends LinkTarget {
   /** The version of Keelson that made it. */
   readonly version: string | undefined;
   /** The unrecognized parts, verbatim. */
-  readonly misread: readonly string[];
+  readonly unrecognized: readonly string[];
 }
 
 /** Longer lists of acts are compressed. */
@@ -31,22 +31,22 @@ const RUN_FIELDS = ["seed", "members", "writer", "bug", "do", "z"];
 /** Formats the URL's fragment: "#seed=112&at=3010&do=crash:a1@1060,...". */
 export async function formatLink({ plan, at, progress }: LinkTarget, version: string): Promise<string> {
   const moment = `at=${Math.round(at * 1000) / 1000}`;
-  const inLesson = progress === undefined ? [] : fieldsOf(progress);
+  const inLesson = progress === undefined ? [] : progressFields(progress);
   // The lesson name identifies an unmodified run, so the link needs no seed, actions or version.
-  if (progress !== undefined && keyOf(plan) === keyOf(progress.lesson.plan))
+  if (progress !== undefined && planKey(plan) === planKey(progress.lesson.plan))
     return `#${[...inLesson, moment].join("&")}`;
   const { seed, size, acts, hasWriter, opened, bug } = plan;
-  const done = acts.map(formatAct).join(",");
-  const isReadable = opened === undefined && done.length <= READABLE_MAX;
+  const actionsText = acts.map(formatAction).join(",");
+  const isReadable = opened === undefined && actionsText.length <= READABLE_MAX;
   const fields = [
     `seed=${encodeURIComponent(seed)}`,
     // An opened file specifies its own number of members.
-    ...(size === FIRST_PLAN.size || opened !== undefined ? [] : [`members=${size}`]),
+    ...(size === DEFAULT_PLAN.size || opened !== undefined ? [] : [`members=${size}`]),
     ...(hasWriter === true ? ["writer=1"] : []),
     ...(bug === undefined ? [] : [`bug=${encodeURIComponent(bug)}`]),
     moment,
-    ...(isReadable && done !== "" ? [`do=${done}`] : []),
-    ...(isReadable ? [] : [`z=${await compressed(JSON.stringify({ done, opened }))}`]),
+    ...(isReadable && actionsText !== "" ? [`do=${actionsText}`] : []),
+    ...(isReadable ? [] : [`z=${await compressed(JSON.stringify({ done: actionsText, opened }))}`]),
     ...inLesson,
     `v=${version}`,
   ];
@@ -55,9 +55,9 @@ export async function formatLink({ plan, at, progress }: LinkTarget, version: st
 
 /**
  * Parses the URL's fragment; an empty one means a first visit. Never throws: unrecognized parts are returned in
- * `misread`.
+ * `unrecognized`.
  */
-export async function readLink(hash: string): Promise<ReadLink> {
+export async function readLink(hash: string): Promise<ParsedLink> {
   const fields = new Map(
     hash
       .replace(/^#/, "")
@@ -65,26 +65,26 @@ export async function readLink(hash: string): Promise<ReadLink> {
       .filter((field) => field !== "")
       .map((field) => [field.replace(/=.*/s, ""), field.replace(/^[^=]*=?/, "")] as const),
   );
-  const misread: string[] = [];
-  const packed = await unpacked(fields.get("z"), misread);
+  const unrecognized: string[] = [];
+  const packed = await parseCompressedField(fields.get("z"), unrecognized);
   const acts = (packed.done ?? fields.get("do") ?? "").split(",").flatMap((text) => {
     if (text === "") return [];
-    const act = parseAct(text) ?? parseAct(decoded(text));
-    if (act === undefined) misread.push(text);
+    const act = parseAction(text) ?? parseAction(decoded(text));
+    if (act === undefined) unrecognized.push(text);
     return act ?? [];
   });
   const at = Number(fields.get("at") ?? 0);
   const { opened } = packed;
-  const asked = SIZES.find((known) => `${known}` === fields.get("members")) ?? FIRST_PLAN.size;
-  const size = opened?.settings.voters.length ?? asked;
+  const requestedSize = SIZES.find((known) => `${known}` === fields.get("members")) ?? DEFAULT_PLAN.size;
+  const size = opened?.settings.voters.length ?? requestedSize;
   const bug = plantedBugs.find(({ name }) => name === fields.get("bug"))?.name;
-  const progress = progressIn(fields, misread);
+  const progress = parseProgress(fields, unrecognized);
   const isLessonRun = progress !== undefined && !RUN_FIELDS.some((field) => fields.has(field));
   return {
     plan: isLessonRun
       ? progress.lesson.plan
       : {
-          seed: decoded(fields.get("seed") ?? FIRST_PLAN.seed),
+          seed: decoded(fields.get("seed") ?? DEFAULT_PLAN.seed),
           size,
           acts,
           ...((fields.size === 0 || fields.has("writer")) && { hasWriter: true }),
@@ -94,12 +94,12 @@ export async function readLink(hash: string): Promise<ReadLink> {
     at: Number.isFinite(at) && at > 0 ? at : 0,
     progress,
     version: fields.get("v"),
-    misread,
+    unrecognized,
   };
 }
 
 /** Questions and answers count from 1, as on the screen. */
-function fieldsOf({ lesson, question, answer }: Progress): readonly string[] {
+function progressFields({ lesson, question, answer }: Progress): readonly string[] {
   return [
     `lesson=${lesson.name}`,
     `question=${question + 1}`,
@@ -107,13 +107,13 @@ function fieldsOf({ lesson, question, answer }: Progress): readonly string[] {
   ];
 }
 
-function progressIn(fields: ReadonlyMap<string, string>, misread: string[]): Progress | undefined {
+function parseProgress(fields: ReadonlyMap<string, string>, unrecognized: string[]): Progress | undefined {
   /** The index of a field's value among its possible values. */
   const indexOf = (field: string, values: readonly string[]): number | undefined => {
     const value = fields.get(field);
     if (value === undefined) return undefined;
     if (values.includes(value)) return values.indexOf(value);
-    misread.push(`${field}=${value}`);
+    unrecognized.push(`${field}=${value}`);
     return undefined;
   };
   const numbers = (list: readonly unknown[] = []) => list.map((_, index) => `${index + 1}`);
@@ -124,15 +124,15 @@ function progressIn(fields: ReadonlyMap<string, string>, misread: string[]): Pro
   return { lesson, question, answer: indexOf("answer", numbers(lesson.questions[question]?.answers)) };
 }
 
-async function unpacked(
+async function parseCompressedField(
   text: string | undefined,
-  misread: string[],
+  unrecognized: string[],
 ): Promise<{ readonly done?: string; readonly opened?: Scenario }> {
   if (text === undefined) return {};
   try {
     return JSON.parse(await decompressed(text));
   } catch {
-    misread.push("z");
+    unrecognized.push("z");
     return {};
   }
 }

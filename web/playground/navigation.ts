@@ -2,9 +2,9 @@
 import type { Recording } from "../../src/lab/explain/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
 
-export type Goal = "election" | "commit" | "violation";
+export type SeekTarget = "election" | "commit" | "violation";
 
-interface From {
+interface SearchStart {
   readonly at: number;
   readonly direction: 1 | -1;
 }
@@ -12,7 +12,7 @@ interface From {
 /** Returns the time of the next or previous visible event, ignoring heartbeats. */
 export function stepFrom(
   recording: Recording,
-  { at, direction, member }: From & { readonly member?: string | undefined },
+  { at, direction, member }: SearchStart & { readonly member?: string | undefined },
 ): number | undefined {
   return findNearestTime(recording, { at, direction }, (number) => {
     const event = recording.event(number);
@@ -21,7 +21,10 @@ export function stepFrom(
 }
 
 /** Returns the time of the next or previous election win, commit or invariant violation. */
-export function momentOf(recording: Recording, { goal, ...from }: From & { readonly goal: Goal }): number | undefined {
+export function findSeekTime(
+  recording: Recording,
+  { goal, ...from }: SearchStart & { readonly goal: SeekTarget },
+): number | undefined {
   return findNearestTime(recording, from, (number) => {
     const event = recording.event(number);
     if (goal === "violation") return event.type === "violation";
@@ -32,7 +35,7 @@ export function momentOf(recording: Recording, { goal, ...from }: From & { reado
 
 function findNearestTime(
   recording: Recording,
-  { at, direction }: From,
+  { at, direction }: SearchStart,
   matches: (number: number) => boolean,
 ): number | undefined {
   const now = recording.eventCount === 0 ? 0 : recording.eventAt(at);

@@ -1,13 +1,13 @@
 // The plan of a run: a seed, a cluster size and the visitor's acts. Everything else follows from these.
 import { type Decision, defaultDatabase, defaultSettings, type Scenario } from "../../src/lab/simulator/index.ts";
-import { type Act, addedBy, decisionsOf, formatAct } from "./acts.ts";
+import { addedMembers, decisionsOf, formatAction, type UserAction } from "./acts.ts";
 
 /** Everything that determines a run. */
 export interface Plan {
   readonly seed: string;
   /** The initial number of members. */
   readonly size: number;
-  readonly acts: readonly Act[];
+  readonly acts: readonly UserAction[];
   /** Whether a background client writes periodically, so that the cluster shows some activity. */
   readonly hasWriter?: boolean;
   /** A scenario file that was opened: its settings and decisions come first. */
@@ -17,7 +17,7 @@ export interface Plan {
 }
 
 export const SIZES = [3, 4, 5, 6, 7] as const;
-export const FIRST_PLAN: Plan = { seed: "1", size: 5, acts: [], hasWriter: true };
+export const DEFAULT_PLAN: Plan = { seed: "1", size: 5, acts: [], hasWriter: true };
 
 /** Several clients are needed, because each runs one operation at a time and an operation may take 1.5 s. */
 const CLIENTS = 5;
@@ -29,7 +29,7 @@ const WRITES = { from: 900, every: 450, until: 60_000 };
 /** All members of the run, the initial ones first. */
 function membersOf({ size, acts, opened }: Plan): readonly string[] {
   const first = opened?.settings.nodes ?? Array.from({ length: size }, (_, at) => `a${at + 1}`);
-  return [...new Set([...first, ...addedBy(acts)])];
+  return [...new Set([...first, ...addedMembers(acts)])];
 }
 
 /** Converts the plan to a scenario that ends after `untilMs`, for the worker and for `keelson replay`. */
@@ -48,30 +48,30 @@ export function scenarioFor(plan: Plan, untilMs: number): Scenario {
   const settings = { ...base, nodes, safetyMs: untilMs };
   const decisions: readonly Decision[] = [
     ...(opened?.decisions ?? []),
-    ...(hasWriter ? writesAt(nodes.slice(0, size)) : []),
+    ...(hasWriter ? backgroundWrites(nodes.slice(0, size)) : []),
     ...decisionsOf(acts, { members: nodes, clients: hasWriter ? CLIENTS : settings.clients.count }),
   ];
   return { seed, settings, liveness: false, decisions };
 }
 
 /** A key that is equal for plans of the same run. */
-export function keyOf({ seed, size, acts, hasWriter, opened, bug }: Plan): string {
+export function planKey({ seed, size, acts, hasWriter, opened, bug }: Plan): string {
   return [
     seed,
     size,
     hasWriter === true,
     bug,
     opened === undefined ? "" : JSON.stringify(opened.decisions),
-    ...acts.map(formatAct),
+    ...acts.map(formatAction),
   ].join();
 }
 
 /** The background writer uses the members in rotation. */
-function writesAt(members: readonly string[]): readonly Decision[] {
+function backgroundWrites(members: readonly string[]): readonly Decision[] {
   const count = Math.floor((WRITES.until - WRITES.from) / WRITES.every);
-  return Array.from({ length: count }, (_, turn): Decision => {
-    const request = { kind: "put", key: turn % 2, value: VALUES[turn % VALUES.length] ?? "fig" } as const;
-    const node = members[turn % members.length] ?? "a1";
-    return { type: "operation", at: WRITES.from + turn * WRITES.every, client: `c${CLIENTS + 1}`, node, request };
+  return Array.from({ length: count }, (_, index): Decision => {
+    const request = { kind: "put", key: index % 2, value: VALUES[index % VALUES.length] ?? "fig" } as const;
+    const node = members[index % members.length] ?? "a1";
+    return { type: "operation", at: WRITES.from + index * WRITES.every, client: `c${CLIENTS + 1}`, node, request };
   });
 }

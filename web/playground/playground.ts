@@ -2,20 +2,20 @@
 // acts have created.
 import { Recording } from "../../src/lab/explain/index.ts";
 import type { RuleViolation, Scenario } from "../../src/lab/simulator/index.ts";
-import type { Act } from "./acts.ts";
-import { demonstrationOf, endOf } from "./bugs/demonstrations.ts";
-import { harmsOf } from "./bugs/harm.ts";
-import { type Goal, momentOf, stepFrom } from "./navigation.ts";
-import { FIRST_PLAN, keyOf, type Plan, scenarioFor } from "./plan.ts";
+import type { UserAction } from "./acts.ts";
+import { demonstrationOf, lastStepTime } from "./bugs/demonstrations.ts";
+import { findAnomalies } from "./bugs/harm.ts";
+import { findSeekTime, type SeekTarget, stepFrom } from "./navigation.ts";
+import { DEFAULT_PLAN, type Plan, planKey, scenarioFor } from "./plan.ts";
 import { momentAt } from "./stage/moment.ts";
 import { Readings } from "./stage/readings.ts";
-import { keptDiskText } from "./suggestions.ts";
+import { wipeRefusalText } from "./suggestions.ts";
 import type { WorkerCommand, WorkerEvent } from "./worker-messages.ts";
 
 /** The time axis: its minimum length, the part of the future that it shows, and its maximum length. */
-const STRIP_MS = 4000;
-const STRIP_FUTURE_MS = 900;
-const STRIP_MAX_MS = 10_000;
+const AXIS_MIN_MS = 4000;
+const AXIS_FUTURE_MS = 900;
+const AXIS_MAX_MS = 10_000;
 /** The search for the next election or commit looks this far ahead. */
 const SEARCH_MS = 30_000;
 const SEARCH_STEP_MS = 2000;
@@ -24,8 +24,8 @@ const LOOKAHEAD_MS = 1000;
 /** The maximum number of branches that are kept. */
 const BRANCHES_MAX = 12;
 
-/** The maximum real time for playing one part of a run with `show`. */
-const PART_REAL_MS_MAX = 7000;
+/** The maximum real time for playing one part of a run with `playUntil`. */
+const SEGMENT_REAL_MS_MAX = 7000;
 
 /** Playback speeds up while the next event is further away than this. */
 const QUIET_MS = 30;
@@ -58,57 +58,63 @@ export interface Guide {
   /** Returns the virtual time to show after playing for `realMs`, or undefined to use the selected speed. */
   momentAfter(realMs: number): number | undefined;
   /** Called when playback reaches `horizonMs`. */
-  arrive(): void;
+  onHorizonReached(): void;
 }
 
 /** The interface to the simulation worker. Tests replace it. */
 export interface Simulator {
-  order(order: WorkerCommand): void;
+  command(order: WorkerCommand): void;
 }
 
 export class Playground {
-  plan: Plan = FIRST_PLAN;
+  plan: Plan = DEFAULT_PLAN;
   /** The displayed time, in virtual ms. */
   at = 0;
   isPlaying = false;
   speed: number = 1 / 20;
-  /** Set while `show` plays a part of the run. Playback stops at `until`. */
-  #show: { readonly until: number; readonly speed: number } | undefined;
+  /** Set while `playUntil` plays a part of the run. Playback stops at `until`. */
+  #segment: { readonly until: number; readonly speed: number } | undefined;
   branches: readonly Branch[] = [];
   guide: Guide | undefined;
   /** A transient message for the visitor. */
   notice: string | undefined;
   readonly #simulator: Simulator;
-  readonly #changed: () => void;
-  #shown: Run = { number: 0, plan: FIRST_PLAN, recording: new Recording(), readings: new Readings(), reachedMs: 0 };
+  readonly #onChange: () => void;
+  #displayedRun: Run = {
+    number: 0,
+    plan: DEFAULT_PLAN,
+    recording: new Recording(),
+    readings: new Readings(),
+    reachedMs: 0,
+  };
   /** The run that replaces the displayed one once it has caught up. */
-  #next: Run | undefined;
-  #runs = 0;
-  #stripMs = STRIP_MS;
-  #askedMs = 0;
-  #goal: { readonly goal: Goal; readonly limitMs: number } | undefined;
+  #pendingRun: Run | undefined;
+  #runCount = 0;
+  #axisMs = AXIS_MIN_MS;
+  #requestedUntilMs = 0;
+  #pendingSeek: { readonly goal: SeekTarget; readonly limitMs: number } | undefined;
 
-  constructor(simulator: Simulator, changed: () => void) {
+  constructor(simulator: Simulator, onChange: () => void) {
     this.#simulator = simulator;
-    this.#changed = changed;
+    this.#onChange = onChange;
   }
 
   get recording(): Recording {
-    return this.#shown.recording;
+    return this.#displayedRun.recording;
   }
 
   get readings(): Readings {
-    return this.#shown.readings;
+    return this.#displayedRun.readings;
   }
 
   /** The time up to which the displayed run has been simulated. */
   get reachedMs(): number {
-    return this.#shown.reachedMs;
+    return this.#displayedRun.reachedMs;
   }
 
   /** The broken rule that ended the shown run. */
   get violation(): RuleViolation | undefined {
-    return this.#shown.violation;
+    return this.#displayedRun.violation;
   }
 
   /** A lesson asks what will happen, so only the past is shown. */
@@ -118,36 +124,36 @@ export class Playground {
 
   /** The progress of a simulation that the page is waiting for; undefined if it isn't waiting. */
   get simulatingMs(): number | undefined {
-    if (this.#next !== undefined) return this.#next.reachedMs;
-    return this.#goal === undefined ? undefined : this.#shown.reachedMs;
+    if (this.#pendingRun !== undefined) return this.#pendingRun.reachedMs;
+    return this.#pendingSeek === undefined ? undefined : this.#displayedRun.reachedMs;
   }
 
   /** The part of the run on the time axis. */
-  get strip(): { readonly from: number; readonly to: number } {
-    const to = Math.max(this.#stripMs, this.at + STRIP_FUTURE_MS);
-    return { from: Math.max(0, to - STRIP_MAX_MS), to };
+  get axisRange(): { readonly from: number; readonly to: number } {
+    const to = Math.max(this.#axisMs, this.at + AXIS_FUTURE_MS);
+    return { from: Math.max(0, to - AXIS_MAX_MS), to };
   }
 
   /** Displays a run at the given time. The previous run stays in the list of branches. */
   open(plan: Plan, at: number): void {
     this.plan = plan;
     this.at = Math.min(at, this.#horizonMs);
-    this.#goal = undefined;
-    this.#show = undefined;
+    this.#pendingSeek = undefined;
+    this.#segment = undefined;
     this.notice = undefined;
     // A demonstration is short, so scale the time axis to fit it.
-    const prepared = demonstrationOf(plan);
-    this.#stripMs = prepared === undefined ? STRIP_MS : endOf(prepared, false) + STRIP_FUTURE_MS;
-    const known = this.branches
-      .filter((branch) => keyOf(branch.plan) !== keyOf(plan))
+    const demonstration = demonstrationOf(plan);
+    this.#axisMs = demonstration === undefined ? AXIS_MIN_MS : lastStepTime(demonstration, false) + AXIS_FUTURE_MS;
+    const otherBranches = this.branches
+      .filter((branch) => planKey(branch.plan) !== planKey(plan))
       .map((branch) => ({ ...branch, outcome: this.outcomeOf(branch) }));
-    this.branches = [...known, { plan, at }].slice(-BRANCHES_MAX);
-    const number = ++this.#runs;
-    this.#next = { number, plan, recording: new Recording(), readings: new Readings(), reachedMs: 0 };
-    this.#askedMs = this.strip.to + LOOKAHEAD_MS;
-    const [untilMs, { bug }] = [this.#askedMs, plan];
-    this.#simulator.order({ type: "run", run: number, scenario: this.scenario(untilMs), untilMs, bug });
-    this.#changed();
+    this.branches = [...otherBranches, { plan, at }].slice(-BRANCHES_MAX);
+    const number = ++this.#runCount;
+    this.#pendingRun = { number, plan, recording: new Recording(), readings: new Readings(), reachedMs: 0 };
+    this.#requestedUntilMs = this.axisRange.to + LOOKAHEAD_MS;
+    const [untilMs, { bug }] = [this.#requestedUntilMs, plan];
+    this.#simulator.command({ type: "run", run: number, scenario: this.scenario(untilMs), untilMs, bug });
+    this.#onChange();
   }
 
   scenario(untilMs: number): Scenario {
@@ -156,83 +162,83 @@ export class Playground {
 
   /** How a branch turns out, as far as it is simulated: "a5 leads term 2". */
   outcomeOf({ plan, outcome }: Branch): string | undefined {
-    const { recording, plan: shown, reachedMs } = this.#shown;
+    const { recording, plan: shown, reachedMs } = this.#displayedRun;
     if (plan !== shown || recording.eventCount === 0) return outcome;
-    if (recording.violations.length > 0) return `✕ ${harmsOf(recording)[0]?.name.toLowerCase() ?? "rule broken"}`;
+    if (recording.violations.length > 0) return `✕ ${findAnomalies(recording)[0]?.name.toLowerCase() ?? "rule broken"}`;
     const { leader, view } = momentAt(recording, reachedMs);
     return leader === undefined ? "no leader" : `${leader} leads term ${view.replicas[leader]?.term}`;
   }
 
   /** Adds an act and starts a branch. Earlier acts stay in force. */
-  act(...acts: readonly Act[]): void {
+  act(...acts: readonly UserAction[]): void {
     const { plan, at } = this;
     this.open({ ...plan, acts: [...plan.acts, ...acts].toSorted((one, other) => one.at - other.at) }, at);
   }
 
   /** Adds an action like `act`, but replaces the current branch instead of keeping it. */
-  actInSameBranch(act: Act): void {
+  actInSameBranch(act: UserAction): void {
     const { plan } = this;
     this.act(act);
     this.branches = this.branches.filter((branch) => branch.plan !== plan);
   }
 
   /** Starts a branch without this act. */
-  undo(act: Act): void {
+  undo(act: UserAction): void {
     this.open({ ...this.plan, acts: this.plan.acts.filter((other) => other !== act) }, this.at);
   }
 
   /** Handles an event from the worker. */
   onWorkerEvent(update: Extract<WorkerEvent, { run: number }>): void {
-    const run = this.#next?.number === update.run ? this.#next : this.#shown;
+    const run = this.#pendingRun?.number === update.run ? this.#pendingRun : this.#displayedRun;
     if (run.number !== update.run) return;
     if (update.type === "failed") {
       this.notice = `This run can't be simulated: ${update.reason}`;
-      this.#next = undefined;
-      this.#changed();
+      this.#pendingRun = undefined;
+      this.#onChange();
       return;
     }
     for (const event of update.events) run.recording.add(event);
     for (const reading of update.readings) run.readings.add(reading);
     run.reachedMs = update.reachedMs;
     if (update.violation !== undefined) run.violation = update.violation;
-    const isReady = run.reachedMs >= this.#askedMs || run.violation !== undefined;
+    const isReady = run.reachedMs >= this.#requestedUntilMs || run.violation !== undefined;
     // The very first run is displayed as soon as it reaches the requested time. The rest arrives later.
-    if (run === this.#next && (isReady || (this.#shown.number === 0 && run.reachedMs > this.at))) {
-      this.#shown = run;
-      if (isReady) this.#next = undefined;
+    if (run === this.#pendingRun && (isReady || (this.#displayedRun.number === 0 && run.reachedMs > this.at))) {
+      this.#displayedRun = run;
+      if (isReady) this.#pendingRun = undefined;
       if (isReady) this.notice = skippedWipeNotice(run) ?? this.notice;
     }
-    if (run === this.#shown) this.#search();
-    this.#changed();
+    if (run === this.#displayedRun) this.#continueSeek();
+    this.#onChange();
   }
 
   /** Shows another moment. */
   goTo(ms: number): void {
-    this.#goal = undefined;
-    this.#show = undefined;
+    this.#pendingSeek = undefined;
+    this.#segment = undefined;
     this.#moveTo(ms);
-    this.#changed();
+    this.#onChange();
   }
 
   /** Advances playback by an interval of real time. */
   advance(realMs: number): void {
-    const { until, speed } = this.#show ?? { until: Number.POSITIVE_INFINITY, speed: this.#pace };
+    const { until, speed } = this.#segment ?? { until: Number.POSITIVE_INFINITY, speed: this.#effectiveSpeed };
     // A lesson doesn't advance until its run is ready.
-    if (this.guide !== undefined && this.#next !== undefined) return;
+    if (this.guide !== undefined && this.#pendingRun !== undefined) return;
     this.#moveTo(Math.min(this.guide?.momentAfter(realMs) ?? this.at + realMs * speed, this.#endMs, until));
     if (this.at >= Math.min(until, this.#horizonMs)) {
       this.isPlaying = false;
-      this.#show = undefined;
+      this.#segment = undefined;
     }
     if (this.violation !== undefined && this.at >= this.violation.at) this.isPlaying = false;
-    this.#changed();
+    this.#onChange();
   }
 
   /** Plays up to a moment, within a few seconds. */
-  show(until: number): void {
-    this.#show = { until, speed: Math.max(this.speed, (until - this.at) / PART_REAL_MS_MAX) };
+  playUntil(until: number): void {
+    this.#segment = { until, speed: Math.max(this.speed, (until - this.at) / SEGMENT_REAL_MS_MAX) };
     this.isPlaying = true;
-    this.#changed();
+    this.#onChange();
   }
 
   /** Moves to the next or previous event, optionally of one member only. */
@@ -243,35 +249,35 @@ export class Playground {
   }
 
   /** Moves to the next or previous election, commit or broken rule. The next one may have to be simulated first. */
-  seek(goal: Goal, direction: 1 | -1): void {
+  seek(goal: SeekTarget, direction: 1 | -1): void {
     this.isPlaying = false;
-    const found = momentOf(this.recording, { at: this.at, direction, goal });
+    const found = findSeekTime(this.recording, { at: this.at, direction, goal });
     if (found !== undefined) this.goTo(found);
     else if (direction === -1) this.showNotice(`No ${goal} before this moment.`);
     else if (Number.isFinite(this.#horizonMs)) this.goTo(this.#horizonMs);
     else if (this.violation !== undefined) this.showNotice(`No ${goal} after this moment.`);
     else {
-      this.#goal = { goal, limitMs: this.at + SEARCH_MS };
+      this.#pendingSeek = { goal, limitMs: this.at + SEARCH_MS };
       this.#simulateUntil(this.reachedMs + SEARCH_STEP_MS);
-      this.#changed();
+      this.#onChange();
     }
   }
 
   /** Gives a lesson control of playback and starts playing. Passing undefined ends the lesson and pauses. */
-  follow(guide: Guide | undefined): void {
+  setGuide(guide: Guide | undefined): void {
     this.guide = guide;
     this.isPlaying = guide !== undefined;
-    this.#changed();
+    this.#onChange();
   }
 
   togglePlay(): void {
     this.isPlaying = !this.isPlaying;
     if (this.isPlaying && this.violation !== undefined && this.at >= this.violation.at) this.at = 0;
-    this.#changed();
+    this.#onChange();
   }
 
   /** While nothing but heartbeats happens, time passes more quickly, until shortly before the next event. */
-  get #pace(): number {
+  get #effectiveSpeed(): number {
     const next = stepFrom(this.recording, { at: this.at, direction: 1 });
     const isQuiet = next !== undefined && next - this.at > QUIET_MS;
     return isQuiet ? Math.max(this.speed, Math.min(1, this.speed * QUIET_SPEEDUP)) : this.speed;
@@ -287,30 +293,30 @@ export class Playground {
 
   showNotice(notice: string): void {
     this.notice = notice;
-    this.#changed();
+    this.#onChange();
   }
 
   #moveTo(ms: number): void {
-    this.at = Math.max(0, Math.min(ms, this.#next === undefined ? this.#endMs : ms, this.#horizonMs));
-    if (this.at === this.#horizonMs) this.guide?.arrive();
+    this.at = Math.max(0, Math.min(ms, this.#pendingRun === undefined ? this.#endMs : ms, this.#horizonMs));
+    if (this.at === this.#horizonMs) this.guide?.onHorizonReached();
     this.notice = undefined;
     this.branches = this.branches.map((branch) => (branch.plan === this.plan ? { ...branch, at: this.at } : branch));
-    this.#simulateUntil(this.strip.to + LOOKAHEAD_MS / 2);
+    this.#simulateUntil(this.axisRange.to + LOOKAHEAD_MS / 2);
   }
 
   #simulateUntil(untilMs: number): void {
-    if (untilMs <= this.#askedMs) return;
-    this.#askedMs = untilMs + LOOKAHEAD_MS;
-    this.#simulator.order({ type: "continue", run: this.#runs, untilMs: this.#askedMs });
+    if (untilMs <= this.#requestedUntilMs) return;
+    this.#requestedUntilMs = untilMs + LOOKAHEAD_MS;
+    this.#simulator.command({ type: "continue", run: this.#runCount, untilMs: this.#requestedUntilMs });
   }
 
-  #search(): void {
-    if (this.#goal === undefined) return;
-    const { goal, limitMs } = this.#goal;
-    const found = momentOf(this.recording, { at: this.at, direction: 1, goal });
+  #continueSeek(): void {
+    if (this.#pendingSeek === undefined) return;
+    const { goal, limitMs } = this.#pendingSeek;
+    const found = findSeekTime(this.recording, { at: this.at, direction: 1, goal });
     if (found !== undefined) this.goTo(found);
     else if (this.reachedMs >= limitMs || this.violation !== undefined) {
-      this.#goal = undefined;
+      this.#pendingSeek = undefined;
       this.notice = `No ${goal} in the next ${SEARCH_MS / 1000} s. Try a write or a fault.`;
     } else this.#simulateUntil(this.reachedMs + SEARCH_STEP_MS);
   }
@@ -322,7 +328,7 @@ export class Playground {
  */
 function skippedWipeNotice({ plan, readings, reachedMs }: Run): string | undefined {
   const [member] = plan.acts.flatMap(({ verb, args: [wiped = ""], at }) =>
-    verb === "wipe" && at <= reachedMs && readings.of(wiped, at)?.isDiskLost === false ? [wiped] : [],
+    verb === "wipe" && at <= reachedMs && readings.latestAt(wiped, at)?.isDiskLost === false ? [wiped] : [],
   );
-  return member && keptDiskText(member);
+  return member && wipeRefusalText(member);
 }

@@ -1,13 +1,13 @@
 // The actions on offer: a few suggestions for the displayed time, and all actions on a member, a link or a message.
 import type { Recording } from "../../src/lab/explain/index.ts";
-import { type Act, addedBy, listOf, type Verb } from "./acts.ts";
+import { addedMembers, formatList, type UserAction, type Verb } from "./acts.ts";
 import { isCut } from "./stage/links.ts";
-import { type Chip, candidateOf, isUp, type Moment } from "./stage/moment.ts";
+import { candidateOf, isUp, type MessageChip, type Moment } from "./stage/moment.ts";
 
 /** An action, shown as a button. */
 export interface Suggestion {
   readonly label: string;
-  readonly acts: readonly Act[];
+  readonly acts: readonly UserAction[];
   /** Why the action is unavailable. If set, clicking the button shows this text instead of running the action. */
   readonly refusal?: string;
 }
@@ -19,12 +19,25 @@ export type Selection =
   | { readonly kind: "message"; readonly id: number }
   | { readonly kind: "entry"; readonly member: string; readonly index: number };
 
-const WORDS = ["fig", "kiwi", "plum", "lime", "pear", "date", "quince", "melon", "peach", "grape", "lemon", "mango"];
+const SAMPLE_VALUES = [
+  "fig",
+  "kiwi",
+  "plum",
+  "lime",
+  "pear",
+  "date",
+  "quince",
+  "melon",
+  "peach",
+  "grape",
+  "lemon",
+  "mango",
+];
 const SUGGESTIONS_MAX = 5;
 const DELAY_MS = 300;
 
 /** Returns a factory for acts at the displayed time. */
-function actFactoryAt({ at }: Moment): (verb: Verb, ...args: readonly string[]) => Act {
+function actFactoryAt({ at }: Moment): (verb: Verb, ...args: readonly string[]) => UserAction {
   const time = Math.round(at * 1000) / 1000;
   return (verb, ...args) => ({ verb, args, at: time });
 }
@@ -41,7 +54,7 @@ export function suggestionsFor(
     recording,
     chips,
     acts,
-  }: { readonly recording: Recording; readonly chips: readonly Chip[]; readonly acts: readonly Act[] },
+  }: { readonly recording: Recording; readonly chips: readonly MessageChip[]; readonly acts: readonly UserAction[] },
 ): readonly Suggestion[] {
   const { view, members, voters, leader, cutOff } = moment;
   const act = actFactoryAt(moment);
@@ -49,44 +62,45 @@ export function suggestionsFor(
     (member) => view.replicas[member]?.status === "dead" && lastVerb(acts, member) === "crash",
   );
   const paused = members.filter((member) => view.replicas[member]?.status === "paused");
-  const found: Suggestion[] = [...suggestReplacement(moment, acts)];
-  const main = leader ?? candidateOf(moment);
-  if (main !== undefined) found.push({ label: `Crash ${main}`, acts: [act("crash", main)] });
+  const suggestions: Suggestion[] = [...suggestReplacement(moment, acts)];
+  const leaderOrCandidate = leader ?? candidateOf(moment);
+  if (leaderOrCandidate !== undefined)
+    suggestions.push({ label: `Crash ${leaderOrCandidate}`, acts: [act("crash", leaderOrCandidate)] });
   const first = voters.find((voter) => isUp(moment, voter));
-  if (main === undefined && first !== undefined) {
-    found.push({ label: `Let ${first} ask for votes`, acts: [act("campaign", first)] });
+  if (leaderOrCandidate === undefined && first !== undefined) {
+    suggestions.push({ label: `Let ${first} ask for votes`, acts: [act("campaign", first)] });
   }
   const message = chips.find(({ form, isLost }) => !isLost && (form === "entry" || form === "vote"));
-  if (view.partition !== undefined) found.push({ label: "Heal the network", acts: [act("heal", "all")] });
-  else if (main !== undefined) {
-    const group = minorityWith(main, voters);
-    found.push({ label: `Cut off ${listOf(group)}`, acts: [act("cut", group.join("+"))] });
+  if (view.partition !== undefined) suggestions.push({ label: "Heal the network", acts: [act("heal", "all")] });
+  else if (leaderOrCandidate !== undefined) {
+    const group = minorityWith(leaderOrCandidate, voters);
+    suggestions.push({ label: `Cut off ${formatList(group)}`, acts: [act("cut", group.join("+"))] });
   }
-  if (message !== undefined) found.push(suggestDrop(moment, recording, message));
-  for (const member of down) found.push({ label: `Restart ${member}`, acts: [act("restart", member)] });
-  for (const member of paused) found.push({ label: `Wake ${member}`, acts: [act("resume", member)] });
-  if (leader !== undefined) found.push({ label: "Write a value", acts: [putOfFreshValue(moment, acts)] });
-  const other = voters.find((voter) => voter !== main && isUp(moment, voter) && !cutOff.has(voter));
+  if (message !== undefined) suggestions.push(suggestDrop(moment, recording, message));
+  for (const member of down) suggestions.push({ label: `Restart ${member}`, acts: [act("restart", member)] });
+  for (const member of paused) suggestions.push({ label: `Wake ${member}`, acts: [act("resume", member)] });
+  if (leader !== undefined) suggestions.push({ label: "Write a value", acts: [putOfFreshValue(moment, acts)] });
+  const other = voters.find((voter) => voter !== leaderOrCandidate && isUp(moment, voter) && !cutOff.has(voter));
   if (other !== undefined)
-    found.push({ label: `Crash ${other}${down.length > 0 ? " as well" : ""}`, acts: [act("crash", other)] });
-  return found.slice(0, SUGGESTIONS_MAX);
+    suggestions.push({ label: `Crash ${other}${down.length > 0 ? " as well" : ""}`, acts: [act("crash", other)] });
+  return suggestions.slice(0, SUGGESTIONS_MAX);
 }
 
 /**
  * Suggests the next step in replacing a member that lost its disk. Such a member has lost its votes and its log, so it
  * must not rejoin: it is removed, and a new member is added as a learner and promoted.
  */
-function suggestReplacement(moment: Moment, acts: readonly Act[]): readonly Suggestion[] {
+function suggestReplacement(moment: Moment, acts: readonly UserAction[]): readonly Suggestion[] {
   const { view, members, voters, leader } = moment;
   if (leader === undefined || isBareCore(moment)) return [];
   const act = actFactoryAt(moment);
   const lost = members.filter((member) => hasLostDisk(moment, member));
   const learners = view.replicas[leader]?.membership?.learners ?? [];
-  const gone = lost.find((member) => voters.includes(member) || learners.includes(member));
-  if (gone !== undefined) return [{ label: `Remove ${gone}`, acts: [act("remove", leader, gone)] }];
+  const toRemove = lost.find((member) => voters.includes(member) || learners.includes(member));
+  if (toRemove !== undefined) return [{ label: `Remove ${toRemove}`, acts: [act("remove", leader, toRemove)] }];
   const [learner] = learners;
   if (learner !== undefined) return [{ label: `Promote ${learner}`, acts: [act("promote", leader, learner)] }];
-  if (lost.length <= addedBy(acts).length) return [];
+  if (lost.length <= addedMembers(acts).length) return [];
   const next = nextName(moment);
   return [{ label: `Add ${next} in place of ${lost.at(-1)}`, acts: [act("add", leader, next)] }];
 }
@@ -96,10 +110,10 @@ function nextName({ members }: Moment): string {
 }
 
 function hasLostDisk({ readings, at }: Moment, member: string): boolean {
-  return readings.of(member, at)?.isDiskLost === true;
+  return readings.latestAt(member, at)?.isDiskLost === true;
 }
 
-export function keptDiskText(member: string): string {
+export function wipeRefusalText(member: string): string {
   return `${member} keeps its disk: without it, no majority would be left, and only a backup could restore the cluster.`;
 }
 
@@ -107,115 +121,118 @@ function suggestWipe(member: string, moment: Moment): Suggestion {
   const left = moment.voters.filter((voter) => voter !== member && !hasLostDisk(moment, voter));
   const isFatal = left.length * 2 <= moment.voters.length;
   const acts = [actFactoryAt(moment)("wipe", member)];
-  return { label: "Erase its disk", acts, ...(isFatal && { refusal: keptDiskText(member) }) };
+  return { label: "Erase its disk", acts, ...(isFatal && { refusal: wipeRefusalText(member) }) };
 }
 
 /** A put of a value that wasn't written before. */
-function putOfFreshValue(moment: Moment, acts: readonly Act[]): Act {
+function putOfFreshValue(moment: Moment, acts: readonly UserAction[]): UserAction {
   const written = acts.filter(({ verb }) => verb === "put").length;
-  const word = WORDS[written % WORDS.length] ?? "";
-  const round = Math.floor(written / WORDS.length);
+  const word = SAMPLE_VALUES[written % SAMPLE_VALUES.length] ?? "";
+  const round = Math.floor(written / SAMPLE_VALUES.length);
   const value = round === 0 ? word : `${word}${round + 1}`;
   return actFactoryAt(moment)("put", memberToAsk(moment), `k${written % 3}`, value);
 }
 
 /** All actions on a member. */
-export function actsOn(member: string, moment: Moment, acts: readonly Act[]): readonly Suggestion[] {
+export function memberActions(member: string, moment: Moment, acts: readonly UserAction[]): readonly Suggestion[] {
   const { view, members, leader, cutOff } = moment;
   if (hasLostDisk(moment, member)) return suggestReplacement(moment, acts);
   const act = actFactoryAt(moment);
   const status = view.replicas[member]?.status;
   const others = members.filter((other) => other !== member);
-  const isApart = others.some((other) => isCut(view.partition, member, other) || isCut(view.partition, other, member));
+  const hasCutLink = others.some(
+    (other) => isCut(view.partition, member, other) || isCut(view.partition, other, member),
+  );
   const links = others.map((other) => `${member}-${other}`);
-  const asked = leader ?? memberToAsk(moment);
-  const found: Suggestion[] = [];
+  const contact = leader ?? memberToAsk(moment);
+  const suggestions: Suggestion[] = [];
   if (status === "dead") {
-    if (lastVerb(acts, member) === "crash") found.push({ label: `Restart ${member}`, acts: [act("restart", member)] });
+    if (lastVerb(acts, member) === "crash")
+      suggestions.push({ label: `Restart ${member}`, acts: [act("restart", member)] });
   } else {
-    found.push({ label: `Crash ${member}`, acts: [act("crash", member)] });
-    found.push({ label: "Restart", acts: [act("restart", member)] });
-    found.push(
+    suggestions.push({ label: `Crash ${member}`, acts: [act("crash", member)] });
+    suggestions.push({ label: "Restart", acts: [act("restart", member)] });
+    suggestions.push(
       status === "paused"
         ? { label: "Wake", acts: [act("resume", member)] }
         : { label: "Pause", acts: [act("pause", member)] },
     );
   }
-  found.push(
-    isApart || cutOff.has(member)
+  suggestions.push(
+    hasCutLink || cutOff.has(member)
       ? { label: "Heal its links", acts: links.map((link) => act("heal", link)) }
       : { label: "Cut off", acts: [act("cut", member)] },
   );
-  found.push(suggestWipe(member, moment));
-  if (status !== "up") return found;
+  suggestions.push(suggestWipe(member, moment));
+  if (status !== "up") return suggestions;
   if (member !== leader) {
-    found.push({ label: "Ask for votes", acts: [act("campaign", member)] });
-    if (leader !== undefined) found.push({ label: "Make it the leader", acts: [act("lead", leader, member)] });
+    suggestions.push({ label: "Ask for votes", acts: [act("campaign", member)] });
+    if (leader !== undefined) suggestions.push({ label: "Make it the leader", acts: [act("lead", leader, member)] });
   }
-  found.push({ label: "Read k0", acts: [act("get", member, "k0")] });
-  if (isBareCore(moment)) return found;
-  found.push({ label: "Watch", acts: [act("watch", member)] });
-  if (view.replicas[asked]?.membership?.learners?.includes(member) === true) {
-    found.push({ label: "Promote", acts: [act("promote", asked, member)] });
+  suggestions.push({ label: "Read k0", acts: [act("get", member, "k0")] });
+  if (isBareCore(moment)) return suggestions;
+  suggestions.push({ label: "Watch", acts: [act("watch", member)] });
+  if (view.replicas[contact]?.membership?.learners?.includes(member) === true) {
+    suggestions.push({ label: "Promote", acts: [act("promote", contact, member)] });
   }
-  found.push({ label: "Remove", acts: [act("remove", asked, member)] });
-  return found;
+  suggestions.push({ label: "Remove", acts: [act("remove", contact, member)] });
+  return suggestions;
 }
 
 /** All actions on the link between two members. */
-export function actsOnLink(
+export function linkActions(
   { from, to }: { readonly from: string; readonly to: string },
   moment: Moment,
 ): readonly Suggestion[] {
   const act = actFactoryAt(moment);
   const { partition } = moment.view;
-  const [there, back] = [isCut(partition, from, to), isCut(partition, to, from)];
+  const [isForwardCut, isBackwardCut] = [isCut(partition, from, to), isCut(partition, to, from)];
   const both = `${from}-${to}`;
   return [
-    ...(there || back ? [{ label: "Heal it", acts: [act("heal", both)] }] : []),
-    ...(there && back ? [] : [{ label: "Cut it", acts: [act("cut", both)] }]),
-    ...(there ? [] : [{ label: `Cut ${from} → ${to} only`, acts: [act("cut", `${from}>${to}`)] }]),
-    ...(back ? [] : [{ label: `Cut ${to} → ${from} only`, acts: [act("cut", `${to}>${from}`)] }]),
+    ...(isForwardCut || isBackwardCut ? [{ label: "Heal it", acts: [act("heal", both)] }] : []),
+    ...(isForwardCut && isBackwardCut ? [] : [{ label: "Cut it", acts: [act("cut", both)] }]),
+    ...(isForwardCut ? [] : [{ label: `Cut ${from} → ${to} only`, acts: [act("cut", `${from}>${to}`)] }]),
+    ...(isBackwardCut ? [] : [{ label: `Cut ${to} → ${from} only`, acts: [act("cut", `${to}>${from}`)] }]),
   ];
 }
 
 /** All actions on a message in flight. */
-export function actsOnMessage(moment: Moment, recording: Recording, chip: Chip): readonly Suggestion[] {
+export function messageActions(moment: Moment, recording: Recording, chip: MessageChip): readonly Suggestion[] {
   const drop = suggestDrop(moment, recording, chip);
-  const [lost] = drop.acts;
-  if (lost === undefined) return [];
-  const late: Act = { ...lost, verb: "delay", args: [...lost.args, `${DELAY_MS}`] };
-  return [drop, { label: `Delay it by ${DELAY_MS} ms`, acts: [late] }];
+  const [dropAction] = drop.acts;
+  if (dropAction === undefined) return [];
+  const delayAction: UserAction = { ...dropAction, verb: "delay", args: [...dropAction.args, `${DELAY_MS}`] };
+  return [drop, { label: `Delay it by ${DELAY_MS} ms`, acts: [delayAction] }];
 }
 
 /** All actions on the whole cluster. */
-export function actsOnAll(moment: Moment, acts: readonly Act[]): readonly Suggestion[] {
+export function clusterActions(moment: Moment, acts: readonly UserAction[]): readonly Suggestion[] {
   const { leader } = moment;
   const act = actFactoryAt(moment);
-  const asked = memberToAsk(moment);
+  const contact = memberToAsk(moment);
   const puts = acts.filter(({ verb }) => verb === "put" || verb === "swap");
   const last = puts.at(-1);
   const [key = "k0", value = ""] = last === undefined ? [] : [last.args[1], last.args.at(-1)];
   const lease = 1 + Math.max(0, ...acts.flatMap(({ verb, args }) => (verb === "lease" ? [Number(args[1])] : [])));
   const added = nextName(moment);
   const next = putOfFreshValue(moment, acts).args.at(-1) ?? "";
-  const asks = [
-    { label: `Read ${key}`, acts: [act("get", asked, key)] },
+  const basicActions = [
+    { label: `Read ${key}`, acts: [act("get", contact, key)] },
     ...(last === undefined
       ? []
-      : [{ label: `Swap ${key}: ${value} → ${next}`, acts: [act("swap", asked, key, value, next)] }]),
+      : [{ label: `Swap ${key}: ${value} → ${next}`, acts: [act("swap", contact, key, value, next)] }]),
     ...(moment.view.partition === undefined ? [] : [{ label: "Heal the network", acts: [act("heal", "all")] }]),
   ];
-  if (isBareCore(moment)) return asks;
+  if (isBareCore(moment)) return basicActions;
   return [
-    ...asks,
-    { label: "Watch all keys", acts: [act("watch", asked)] },
-    { label: "Take a lease of 2 s", acts: [act("lease", asked, `${lease}`, "2")] },
+    ...basicActions,
+    { label: "Watch all keys", acts: [act("watch", contact)] },
+    { label: "Take a lease of 2 s", acts: [act("lease", contact, `${lease}`, "2")] },
     ...(lease === 1
       ? []
       : [
-          { label: `Take a lock with lease ${lease - 1}`, acts: [act("lock", asked, "lock", `${lease - 1}`)] },
-          { label: `Renew lease ${lease - 1}`, acts: [act("renew", asked, `${lease - 1}`)] },
+          { label: `Take a lock with lease ${lease - 1}`, acts: [act("lock", contact, "lock", `${lease - 1}`)] },
+          { label: `Renew lease ${lease - 1}`, acts: [act("renew", contact, `${lease - 1}`)] },
         ]),
     ...(leader === undefined ? [] : [{ label: `Add ${added}`, acts: [act("add", leader, added)] }]),
   ];
@@ -227,7 +244,7 @@ function isBareCore({ members }: Moment): boolean {
 }
 
 /** A message is identified by its sequence number on its link, which is the same when the run is repeated. */
-function suggestDrop(moment: Moment, recording: Recording, { id, from, to, text }: Chip): Suggestion {
+function suggestDrop(moment: Moment, recording: Recording, { id, from, to, text }: MessageChip): Suggestion {
   const row = recording.messages.rowOf(id) ?? 0;
   const sent = recording.messages.sent.values[row] ?? 0;
   let n = 0;
@@ -247,7 +264,7 @@ function minorityWith(member: string, voters: readonly string[]): readonly strin
   return [member, ...others.slice(0, size - 1)].toSorted();
 }
 
-function lastVerb(acts: readonly Act[], member: string): Verb | undefined {
+function lastVerb(acts: readonly UserAction[], member: string): Verb | undefined {
   return acts.findLast(
     ({ verb, args }) => args[0] === member && (verb === "crash" || verb === "restart" || verb === "wipe"),
   )?.verb;

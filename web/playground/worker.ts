@@ -10,7 +10,7 @@ import type { WorkerCommand, WorkerEvent } from "./worker-messages.ts";
 /** After this much virtual time, the worker sends its events and checks for new commands. */
 const CHUNK_MS = 500;
 
-interface Current {
+interface ActiveRun {
   readonly run: number;
   readonly simulated: SteppedRun;
   readonly bug: string | undefined;
@@ -18,38 +18,45 @@ interface Current {
   untilMs: number;
 }
 
-let current: Current | undefined;
+let current: ActiveRun | undefined;
 let events: TraceEvent[] = [];
 let readings: GaugeReading[] = [];
-let isPlanned = false;
+let isScheduled = false;
 
 function post(update: WorkerEvent): void {
   postMessage(update);
 }
 
-function plan(): void {
-  if (isPlanned) return;
-  isPlanned = true;
+function scheduleChunk(): void {
+  if (isScheduled) return;
+  isScheduled = true;
   setTimeout(() => {
-    isPlanned = false;
+    isScheduled = false;
     if (current !== undefined) advance(current);
   });
 }
 
-function advance(now: Current): void {
-  if (now.reachedMs >= now.untilMs) return;
-  now.reachedMs = Math.min(now.untilMs, now.reachedMs + CHUNK_MS);
-  switchOn(now.bug, (error) => now.simulated.tolerate(error));
-  now.simulated.runTo(now.reachedMs);
-  const { violation } = now.simulated;
-  post({ type: "events", run: now.run, events, readings, reachedMs: now.reachedMs, ...(violation && { violation }) });
+function advance(active: ActiveRun): void {
+  if (active.reachedMs >= active.untilMs) return;
+  active.reachedMs = Math.min(active.untilMs, active.reachedMs + CHUNK_MS);
+  switchOn(active.bug, (error) => active.simulated.tolerate(error));
+  active.simulated.runTo(active.reachedMs);
+  const { violation } = active.simulated;
+  post({
+    type: "events",
+    run: active.run,
+    events,
+    readings,
+    reachedMs: active.reachedMs,
+    ...(violation && { violation }),
+  });
   events = [];
   readings = [];
-  if (violation === undefined) plan();
+  if (violation === undefined) scheduleChunk();
   else current = undefined;
 }
 
-function begin({ run, scenario, untilMs, bug }: Extract<WorkerCommand, { type: "run" }>): void {
+function startRun({ run, scenario, untilMs, bug }: Extract<WorkerCommand, { type: "run" }>): void {
   events = [];
   readings = [];
   current = undefined;
@@ -60,16 +67,16 @@ function begin({ run, scenario, untilMs, bug }: Extract<WorkerCommand, { type: "
       (reading) => readings.push(reading),
     );
     current = { run, simulated, bug, reachedMs: 0, untilMs };
-    plan();
+    scheduleChunk();
   } catch (error) {
     post({ type: "failed", run, reason: messageOf(error) });
   }
 }
 
-function proceed({ run, untilMs }: Extract<WorkerCommand, { type: "continue" }>): void {
+function continueRun({ run, untilMs }: Extract<WorkerCommand, { type: "continue" }>): void {
   if (current?.run !== run) return;
   current.untilMs = Math.max(current.untilMs, untilMs);
-  plan();
+  scheduleChunk();
 }
 
 function write({ scenario, remark }: Extract<WorkerCommand, { type: "write" }>): void {
@@ -94,9 +101,9 @@ function read({ text, file }: Extract<WorkerCommand, { type: "read" }>): void {
 addEventListener("message", ({ data: command }: MessageEvent<WorkerCommand>) => {
   switch (command.type) {
     case "run":
-      return begin(command);
+      return startRun(command);
     case "continue":
-      return proceed(command);
+      return continueRun(command);
     case "write":
       return write(command);
     case "read":

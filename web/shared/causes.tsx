@@ -1,7 +1,7 @@
 // A chain of causes as a list. Each step links to its moment.
 import type { JSX } from "preact";
 import type { Phrase } from "../../src/lab/explain/index.ts";
-import { Words } from "./words.tsx";
+import { PhraseText } from "./words.tsx";
 
 export interface CausesProps {
   readonly steps: readonly {
@@ -21,7 +21,7 @@ export function Causes({ steps, withTimes = false, goTo }: CausesProps): JSX.Ele
         <li key={event} data-broken={isBroken || undefined}>
           <button type="button" onClick={() => goTo(event)}>
             {withTimes && <span class="quiet">{(at / 1000).toFixed(3)} </span>}
-            <Words phrase={text} />
+            <PhraseText phrase={text} />
           </button>
         </li>
       ))}

@@ -3,10 +3,10 @@ import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 
 /** Keys and their effects. Keys with the same effect are separated by spaces. */
-export type KeyList = readonly (readonly [keys: string, effect: string])[];
+export type ShortcutList = readonly (readonly [keys: string, effect: string])[];
 
 export interface KeysDialogProps {
-  readonly keys: KeyList;
+  readonly keys: ShortcutList;
   readonly onClose: () => void;
   /** Additional help, on mouse actions. */
   readonly children?: ComponentChildren;
@@ -16,20 +16,20 @@ export interface KeysDialogProps {
  * Disables the page's shortcuts while the dialog is open, so that Escape reaches the dialog. The `?` key still
  * propagates, because it closes the dialog.
  */
-function keep(event: KeyboardEvent): void {
+function blockPageShortcuts(event: KeyboardEvent): void {
   if (event.key !== "?") event.stopPropagation();
 }
 
 export function KeysDialog({ keys, onClose, children }: KeysDialogProps): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
-    const before = document.activeElement;
+    const previousFocus = document.activeElement;
     dialog.current?.showModal();
     // Restore the focus: the browser doesn't when an open dialog is removed.
-    return () => before instanceof HTMLElement && before.focus();
+    return () => previousFocus instanceof HTMLElement && previousFocus.focus();
   }, []);
   return (
-    <dialog ref={dialog} class="keys-dialog panel" aria-label="Keys" onClose={onClose} onKeyDown={keep}>
+    <dialog ref={dialog} class="keys-dialog panel" aria-label="Keys" onClose={onClose} onKeyDown={blockPageShortcuts}>
       <h2>Keys</h2>
       <dl>
         {keys.map(([names, effect]) => (

@@ -14,11 +14,11 @@ export interface EntryStatus {
 /** The status of an entry of `view`. `leader` is the member that leads the highest term. */
 export function entryStatusOf({ index, term }: TraceEntry, view: TracedReplica, leader?: TracedReplica): EntryStatus {
   const { commitIndex = 0, durable } = view;
-  const ofLeader = leader?.log?.entries.find((entry) => entry.index === index);
+  const leaderEntry = leader?.log?.entries.find((entry) => entry.index === index);
   return {
     isCommitted: index <= commitIndex,
     isUnwritten: durable?.lastIndex !== undefined && index > durable.lastIndex,
-    isConflicting: ofLeader !== undefined && ofLeader.term !== term,
+    isConflicting: leaderEntry !== undefined && leaderEntry.term !== term,
   };
 }
 

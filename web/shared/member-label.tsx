@@ -14,7 +14,7 @@ export interface MemberLabelProps {
 export function MemberLabel({ name, role, term, isShort = false }: MemberLabelProps): JSX.Element {
   return (
     <div class="member" data-role={role} data-colour={termColour(term)}>
-      <RoleMark role={role} />
+      <RoleIcon role={role} />
       <div>
         <div class="name">{name}</div>
         <div class="part">{isShort ? shortRoleText(role, term) : roleText(role, term)}</div>
@@ -48,7 +48,7 @@ function shortRoleText(role: TraceRole | undefined, term: number | undefined): s
 /**
  * Filled: leader. Half: candidate. Quarter: pre-candidate. Ring: follower. Dashed: learner. Cross: down. Bars: paused.
  */
-function RoleMark({ role }: { readonly role: TraceRole | undefined }): JSX.Element {
+function RoleIcon({ role }: { readonly role: TraceRole | undefined }): JSX.Element {
   const ring = <circle cx="7" cy="7" r="5.5" fill="none" stroke="currentColor" stroke-width="2" />;
   return (
     <svg width="14" height="14" viewBox="0 0 14 14" aria-hidden="true">

@@ -7,16 +7,16 @@ export type PageName = keyof typeof PAGES;
 export interface TopBarProps {
   readonly page: PageName;
   /** The relative URLs of the other pages. A page without one isn't linked: a static site has no cluster page. */
-  readonly places: Readonly<Partial<Record<PageName, string>>>;
+  readonly pageUrls: Readonly<Partial<Record<PageName, string>>>;
   readonly facts?: readonly string[];
   readonly children?: ComponentChildren;
 }
 
 /** When a member serves these pages under /ui/, the cluster's web UI is the index page. */
-const MEMBER_PAGE_URLS: TopBarProps["places"] = /\/ui\/[^/]*$/.test(location.pathname) ? { cluster: "./" } : {};
+const MEMBER_PAGE_URLS: TopBarProps["pageUrls"] = /\/ui\/[^/]*$/.test(location.pathname) ? { cluster: "./" } : {};
 
-export function TopBar({ page, places: others, facts = [], children }: TopBarProps): JSX.Element {
-  const places = { ...MEMBER_PAGE_URLS, ...others };
+export function TopBar({ page, pageUrls: others, facts = [], children }: TopBarProps): JSX.Element {
+  const urls = { ...MEMBER_PAGE_URLS, ...others };
   const names = Object.keys(PAGES) as PageName[];
   return (
     <header class="top-bar">
@@ -30,9 +30,9 @@ export function TopBar({ page, places: others, facts = [], children }: TopBarPro
       </span>
       <nav aria-label="Pages">
         {names
-          .filter((name) => name === page || places[name] !== undefined)
+          .filter((name) => name === page || urls[name] !== undefined)
           .map((name) => (
-            <a key={name} href={places[name] ?? "#"} aria-current={name === page ? "page" : undefined}>
+            <a key={name} href={urls[name] ?? "#"} aria-current={name === page ? "page" : undefined}>
               {PAGES[name]}
             </a>
           ))}

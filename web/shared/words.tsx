@@ -3,12 +3,12 @@ import type { JSX } from "preact";
 import type { Phrase } from "../../src/lab/explain/index.ts";
 
 /** Renders a phrase. Text from users and programs is never interpreted as markup. */
-export function Words({ phrase }: { readonly phrase: Phrase }): JSX.Element {
+export function PhraseText({ phrase }: { readonly phrase: Phrase }): JSX.Element {
   return (
     <>
-      {phrase.map((part, place) => {
+      {phrase.map((part, index) => {
         if (typeof part === "string") return part;
-        return "code" in part ? <code key={place}>{part.code}</code> : <strong key={place}>{part.strong}</strong>;
+        return "code" in part ? <code key={index}>{part.code}</code> : <strong key={index}>{part.strong}</strong>;
       })}
     </>
   );

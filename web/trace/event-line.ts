@@ -9,7 +9,7 @@ import {
 } from "../../src/lab/explain/index.ts";
 import type { DropEvent, ProbeEvent, SendEvent, StateEvent, TraceEvent } from "../../src/lab/trace/index.ts";
 
-const LOST: Readonly<Record<string, string>> = {
+const DROP_TEXTS: Readonly<Record<string, string>> = {
   loss: "lost in transit",
   partition: "lost: the link is cut",
   dead: "lost: the receiver is down",
@@ -20,7 +20,7 @@ const LOST: Readonly<Record<string, string>> = {
 };
 
 /** Describes an event, such as "n3 → n1: RequestVote, last 52/5". */
-export function lineOf(recording: Recording, number: number): Phrase {
+export function describeEvent(recording: Recording, number: number): Phrase {
   const event = recording.event(number);
   switch (event.type) {
     case "run":
@@ -35,7 +35,7 @@ export function lineOf(recording: Recording, number: number): Phrase {
         summaryOf(recording.sendOf(recording.messages.rowOf(event.id))),
       ];
     case "drop":
-      return [`${event.from} → ${event.to}: `, { strong: event.message }, ` ${lossOf(event)}`];
+      return [`${event.from} → ${event.to}: `, { strong: event.message }, ` ${describeDrop(event)}`];
     case "state":
       return stateLine(event);
     case "timer":
@@ -60,7 +60,7 @@ export function lineOf(recording: Recording, number: number): Phrase {
 }
 
 /** The row of the message that an event sends, delivers or drops. */
-export function rowAt(recording: Recording, number: number): number | undefined {
+export function messageRowAt(recording: Recording, number: number): number | undefined {
   const event = recording.event(number);
   if (event.type !== "send" && event.type !== "deliver" && event.type !== "drop") return undefined;
   const { ended } = recording.messages;
@@ -77,24 +77,24 @@ function summaryOf(event: SendEvent | undefined): string {
   return event?.summary === undefined ? "" : `, ${event.summary}`;
 }
 
-export function lossOf({ reason, detail }: DropEvent): string {
-  return `${LOST[reason] ?? `lost: ${reason}`}${detail === undefined ? "" : ` (${detail})`}`;
+export function describeDrop({ reason, detail }: DropEvent): string {
+  return `${DROP_TEXTS[reason] ?? `lost: ${reason}`}${detail === undefined ? "" : ` (${detail})`}`;
 }
 
 function stateLine({ replica, role, term, log, commitIndex, lastApplied, why }: StateEvent): Phrase {
   const last = log?.flatMap((change) => (change.kind === "append" ? change.entries : [])).at(-1);
-  const told = [
+  const changes = [
     role,
     term === undefined ? undefined : `term ${term}`,
     last === undefined ? undefined : `log up to ${last.index}`,
     commitIndex === undefined ? undefined : `committed up to ${commitIndex}`,
     lastApplied === undefined ? undefined : `applied up to ${lastApplied}`,
   ].filter((one) => one !== undefined);
-  return [`${replica}: ${told.length === 0 ? "state" : told.join(", ")}${why === undefined ? "" : ` (${why})`}`];
+  return [`${replica}: ${changes.length === 0 ? "state" : changes.join(", ")}${why === undefined ? "" : ` (${why})`}`];
 }
 
 /** Whether stepping stops at an event: not at heartbeats, timers that are only set, and a leader's bookkeeping. */
-export function isStep(recording: Recording, number: number): boolean {
+export function isSteppingStop(recording: Recording, number: number): boolean {
   const event = recording.event(number);
   switch (event.type) {
     case "send":
@@ -121,7 +121,7 @@ export function isAbout(event: TraceEvent, name: string): boolean {
 const LABEL_MAX = 24;
 
 /** Returns an arrow's label: the message type, plus the result for a response, as in "RequestVoteResponse: yes". */
-export function labelOf(recording: Recording, row: number): string {
+export function arrowLabel(recording: Recording, row: number): string {
   const send = recording.sendOf(row);
   if (send === undefined) return "";
   const { isYes } = recording.meaningOf(send);
@@ -140,5 +140,5 @@ export function probeLine({ key, outcome, replica, value = "", acknowledged }: P
 }
 
 export function plainLine(recording: Recording, number: number): string {
-  return plainText(lineOf(recording, number));
+  return plainText(describeEvent(recording, number));
 }

@@ -21,9 +21,9 @@ export interface GestureEffects {
 const CLICK_PX = 4;
 
 /** The scale when the gesture began, and the time under each pointer. */
-interface Held {
+interface GestureStart {
   readonly scale: TimeScale;
-  readonly grips: readonly { readonly id: number; readonly ms: number }[];
+  readonly anchors: readonly { readonly id: number; readonly ms: number }[];
 }
 
 /** Dragging pans, the wheel or a pinch zooms, and a press without movement is a click. */
@@ -32,31 +32,34 @@ export function useGestures(canvas: RefObject<HTMLCanvasElement | null>, effects
   latest.current = effects;
   useWheel(canvas, latest);
   const pointers = useRef(new Map<number, { x: number; beganX: number; hasMoved: boolean }>());
-  const held = useRef<Held | undefined>(undefined);
-  const grip = (): void => {
+  const gestureStart = useRef<GestureStart | undefined>(undefined);
+  const resetAnchors = (): void => {
     const [first] = pointers.current.values();
     const scale = first && effects.scaleAt(first.x);
-    held.current = scale && { scale, grips: [...pointers.current].map(([id, { x }]) => ({ id, ms: msAt(scale, x) })) };
+    gestureStart.current = scale && {
+      scale,
+      anchors: [...pointers.current].map(([id, { x }]) => ({ id, ms: msAt(scale, x) })),
+    };
   };
-  const leave = ({ pointerId }: PointerEvent): void => {
+  const releasePointer = ({ pointerId }: PointerEvent): void => {
     pointers.current.delete(pointerId);
-    grip();
+    resetAnchors();
   };
   return {
     begin(pointer) {
       if (pointer.button !== 0) return;
       (pointer.currentTarget as Element).setPointerCapture(pointer.pointerId);
       pointers.current.set(pointer.pointerId, { x: pointer.offsetX, beganX: pointer.offsetX, hasMoved: false });
-      grip();
+      resetAnchors();
     },
     move(pointer) {
-      const known = pointers.current.get(pointer.pointerId);
-      if (known === undefined || held.current === undefined) return false;
-      known.x = pointer.offsetX;
-      known.hasMoved ||= Math.abs(known.x - known.beganX) > CLICK_PX;
-      if (!known.hasMoved) return false;
-      const { scale, grips } = held.current;
-      const [one, other] = grips.map(({ id, ms }) => ({ ms, x: pointers.current.get(id)?.x ?? 0 }));
+      const tracked = pointers.current.get(pointer.pointerId);
+      if (tracked === undefined || gestureStart.current === undefined) return false;
+      tracked.x = pointer.offsetX;
+      tracked.hasMoved ||= Math.abs(tracked.x - tracked.beganX) > CLICK_PX;
+      if (!tracked.hasMoved) return false;
+      const { scale, anchors } = gestureStart.current;
+      const [one, other] = anchors.map(({ id, ms }) => ({ ms, x: pointers.current.get(id)?.x ?? 0 }));
       if (one === undefined) return false;
       // Keep each pointer anchored to the time at which it was pressed.
       const isPinch = other !== undefined && Math.abs(other.x - one.x) > 20 && other.ms !== one.ms;
@@ -68,11 +71,11 @@ export function useGestures(canvas: RefObject<HTMLCanvasElement | null>, effects
       return true;
     },
     end(pointer) {
-      const known = pointers.current.get(pointer.pointerId);
-      leave(pointer);
-      if (known !== undefined && !known.hasMoved) effects.onClick(pointer.offsetX, pointer.offsetY);
+      const tracked = pointers.current.get(pointer.pointerId);
+      releasePointer(pointer);
+      if (tracked !== undefined && !tracked.hasMoved) effects.onClick(pointer.offsetX, pointer.offsetY);
     },
-    cancel: leave,
+    cancel: releasePointer,
   };
 }
 

@@ -1,10 +1,10 @@
 // The page's keyboard shortcuts, and the list that `?` shows.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";
-import type { KeyList } from "../shared/keys-dialog.tsx";
-import type { Goal, Walk } from "./search/navigation.ts";
+import type { ShortcutList } from "../shared/keys-dialog.tsx";
+import type { Goal, SeekOptions } from "./search/navigation.ts";
 
-export const KEYS: KeyList = [
+export const SHORTCUTS: ShortcutList = [
   ["← →", "previous, next event; with Shift: only the selected member's events"],
   ["E", "next election; with Shift: previous"],
   ["C", "next commit; with Shift: previous"],
@@ -27,7 +27,7 @@ export function usePageKeys(search?: () => void): {
 } {
   const [areKeysShown, setKeysShown] = useState(false);
   useLayoutEffect(() => {
-    const press = (event: KeyboardEvent): void => {
+    const onKeyDown = (event: KeyboardEvent): void => {
       if (isBrowserShortcutOrTyping(event)) return;
       if (event.key === "/" && search !== undefined) search();
       else if (event.key === "?") setKeysShown((areShown) => !areShown);
@@ -38,15 +38,15 @@ export function usePageKeys(search?: () => void): {
       } else return;
       event.preventDefault();
     };
-    addEventListener("keydown", press);
-    return () => removeEventListener("keydown", press);
+    addEventListener("keydown", onKeyDown);
+    return () => removeEventListener("keydown", onKeyDown);
   }, []);
   return { areKeysShown, hideKeys: () => setKeysShown(false) };
 }
 
 export interface KeyActions {
   readonly member: TraceNodeId | undefined;
-  readonly walk: (walk: Walk) => void;
+  readonly walk: (walk: SeekOptions) => void;
   readonly zoom: (factor: number) => void;
   readonly reset: () => void;
   readonly clear: () => void;
@@ -72,7 +72,7 @@ export function useKeys(actions: KeyActions): void {
         playing = undefined;
       }
     };
-    const press = (event: KeyboardEvent): void => {
+    const onKeyDown = (event: KeyboardEvent): void => {
       const { target, key, shiftKey } = event;
       if (isBrowserShortcutOrTyping(event)) return;
       const { walk, member, zoom, reset, clear, moveMember, explain } = latest.current;
@@ -93,9 +93,9 @@ export function useKeys(actions: KeyActions): void {
       else return;
       event.preventDefault();
     };
-    addEventListener("keydown", press);
+    addEventListener("keydown", onKeyDown);
     return () => {
-      removeEventListener("keydown", press);
+      removeEventListener("keydown", onKeyDown);
       clearInterval(playing);
     };
   }, []);

@@ -11,12 +11,12 @@ export interface Link {
 
 /** Parses `#event=11673&from=8130&to=8206&member=n3`. Unrecognized parts are ignored. */
 export function readLink(): Link {
-  const words = new URLSearchParams(location.hash.slice(1));
+  const params = new URLSearchParams(location.hash.slice(1));
   const number = (name: string): number | undefined => {
-    const value = Number(words.get(name) ?? Number.NaN);
+    const value = Number(params.get(name) ?? Number.NaN);
     return Number.isFinite(value) && value >= 0 ? value : undefined;
   };
-  const [event, from, to, member] = [number("event"), number("from"), number("to"), words.get("member")];
+  const [event, from, to, member] = [number("event"), number("from"), number("to"), params.get("member")];
   return {
     ...(event !== undefined && event >= 1 && { event: Math.round(event) }),
     ...(from !== undefined && to !== undefined && from < to && { range: { from, to } }),
@@ -31,14 +31,14 @@ let pending: ReturnType<typeof setTimeout> | undefined;
 export function writeLink({ range, event, member }: Link): void {
   clearTimeout(pending);
   pending = setTimeout(() => {
-    const words = new URLSearchParams();
-    if (event !== undefined) words.set("event", String(event));
+    const params = new URLSearchParams();
+    if (event !== undefined) params.set("event", String(event));
     if (range !== undefined) {
-      words.set("from", String(Math.max(0, Math.round(range.from * 100) / 100)));
-      words.set("to", String(Math.round(range.to * 100) / 100));
+      params.set("from", String(Math.max(0, Math.round(range.from * 100) / 100)));
+      params.set("to", String(Math.round(range.to * 100) / 100));
     }
-    if (member !== undefined) words.set("member", member);
-    const hash = words.size === 0 ? "" : `#${words}`;
+    if (member !== undefined) params.set("member", member);
+    const hash = params.size === 0 ? "" : `#${params}`;
     if (hash !== location.hash) history.replaceState(null, "", `${location.pathname}${location.search}${hash}`);
   }, WAIT_MS);
 }

@@ -4,8 +4,8 @@ import type { Recording } from "../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 import { MemberLabel } from "../shared/member-label.tsx";
 import { roleStateAfter } from "./moment.ts";
-import { countOf, recordsOperations } from "./panels/headline-bar.tsx";
-import type { Walk } from "./search/navigation.ts";
+import { formatOperationCount, recordsOperations } from "./panels/headline-bar.tsx";
+import type { SeekOptions } from "./search/navigation.ts";
 
 export interface MembersProps {
   readonly recording: Recording;
@@ -16,7 +16,7 @@ export interface MembersProps {
   readonly chosenEvent: number | undefined;
   readonly chosenMember: TraceNodeId | undefined;
   readonly operations: number;
-  readonly walk: (walk: Walk) => void;
+  readonly walk: (walk: SeekOptions) => void;
   readonly onPick: (member: TraceNodeId) => void;
 }
 
@@ -42,7 +42,7 @@ export function Members(props: MembersProps): JSX.Element {
           onClick={() => onPick(replica)}
         >
           {event === undefined ? (
-            <LeadShare recording={recording} replica={replica} />
+            <LeaderTimeLabel recording={recording} replica={replica} />
           ) : (
             <LaneLabel recording={recording} replica={replica} event={event} />
           )}
@@ -51,7 +51,7 @@ export function Members(props: MembersProps): JSX.Element {
       {recordsOperations(recording) && (
         <div class="clients">
           <h2>Clients</h2>
-          <p>{countOf(operations)}</p>
+          <p>{formatOperationCount(operations)}</p>
         </div>
       )}
     </div>
@@ -62,17 +62,17 @@ export function Members(props: MembersProps): JSX.Element {
  * Returns the replicas to draw as rows (lanes) of the timeline. A spare machine is omitted if it never joins the
  * cluster and never sends a message to another replica.
  */
-export function lanesOf(recording: Recording): readonly TraceNodeId[] {
+export function visibleReplicas(recording: Recording): readonly TraceNodeId[] {
   const { replicas, memberships, messages } = recording;
   if (memberships.spans.length === 0) return replicas;
   const senders = messages.from.values.subarray(0, messages.count);
-  const sendsToPeer = (place: number): boolean =>
-    senders.some((sender, row) => sender === place && (messages.to.values[row] ?? 0) < replicas.length);
+  const sendsToPeer = (nodeIndex: number): boolean =>
+    senders.some((sender, row) => sender === nodeIndex && (messages.to.values[row] ?? 0) < replicas.length);
   return replicas.filter(
     (replica) =>
       recording.programKindOf(replica) !== undefined ||
       memberships.spans.some(({ from }) => memberships.has(replica, from)) ||
-      sendsToPeer(recording.placeOf(replica)),
+      sendsToPeer(recording.nodeIndexOf(replica)),
   );
 }
 
@@ -112,7 +112,7 @@ export function LaneLabel({
   );
 }
 
-function LeadShare({
+function LeaderTimeLabel({
   recording,
   replica,
 }: {
@@ -120,16 +120,16 @@ function LeadShare({
   readonly replica: TraceNodeId;
 }): JSX.Element {
   const { spans } = recording.lane(replica);
-  const led = spans
+  const leaderMs = spans
     .filter(({ role }) => role === "leader")
     .reduce((sum, { from, to }) => sum + Math.min(to, recording.endMs) - from, 0);
   const isKnown = spans.some(({ role }) => role !== undefined);
-  const share = isKnown && `leads ${Math.round((100 * led) / Math.max(1, recording.endMs))} % of the time`;
-  const part = recording.programKindOf(replica) ?? share;
+  const share = isKnown && `leads ${Math.round((100 * leaderMs) / Math.max(1, recording.endMs))} % of the time`;
+  const subtitle = recording.programKindOf(replica) ?? share;
   return (
     <div class="share">
       <div class="name">{replica}</div>
-      {part && <div class="part">{part}</div>}
+      {subtitle && <div class="part">{subtitle}</div>}
     </div>
   );
 }

@@ -6,7 +6,7 @@ import type { TraceNodeId } from "../../src/lab/trace/index.ts";
  * Returns the last of the consecutive events that share the member and timestamp of `event`. The page shows the state
  * after all of them. For the initial "run" event, this includes the startup of every member.
  */
-export function momentEnd(recording: Recording, event: number): number {
+export function lastSimultaneousEvent(recording: Recording, event: number): number {
   if (event < 1) return event;
   const first = recording.event(event);
   if (first.type === "run") return recording.eventAt(first.at);
@@ -38,8 +38,8 @@ export function electionsOf(recording: Recording): ReadonlySet<number> {
     const changes = recording.isInferred(replica)
       ? recording.lane(replica).spans
       : recording.transitions.of(replica).map(({ event, after }) => ({ event, role: after.role }));
-    const awake = changes.filter(({ role }) => role !== "paused");
-    return awake.filter(({ role }, place) => role === "leader" && awake[place - 1]?.role !== "leader");
+    const unpaused = changes.filter(({ role }) => role !== "paused");
+    return unpaused.filter(({ role }, index) => role === "leader" && unpaused[index - 1]?.role !== "leader");
   });
   return new Set(events.map(({ event }) => event));
 }
@@ -47,7 +47,7 @@ export function electionsOf(recording: Recording): ReadonlySet<number> {
 /** Chooses what to explain: a role that just changed, or else the role of the leader, a candidate or any member. */
 export function defaultQuestion(recording: Recording, event: number): Question | undefined {
   if (event < 1) return undefined;
-  const end = momentEnd(recording, event);
+  const end = lastSimultaneousEvent(recording, event);
   const transition = recording.transitions.at(event);
   if (
     transition !== undefined &&
@@ -62,9 +62,9 @@ export function defaultQuestion(recording: Recording, event: number): Question |
   const leader = states
     .filter(({ role }) => role === "leader")
     .toSorted((one, other) => (other.term ?? 0) - (one.term ?? 0))[0];
-  const asked =
+  const subject =
     leader ??
     states.find(({ role }) => role === "candidate" || role === "pre-candidate") ??
     states.find(({ role }) => role !== undefined);
-  return asked === undefined ? undefined : { kind: "role", replica: asked.replica, event: end };
+  return subject === undefined ? undefined : { kind: "role", replica: subject.replica, event: end };
 }

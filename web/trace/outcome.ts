@@ -4,7 +4,7 @@ import type { Progress } from "./read/read-trace.ts";
 import type { Source } from "./read/source.ts";
 
 /** Returns a name such as "crash-3, seed 1", or the file name if the trace has not provided one. */
-export function nameOf({ run }: Recording, source: Source): string {
+export function runName({ run }: Recording, source: Source): string {
   const title = run === undefined || run.name === "simulate" ? "" : run.name;
   const seed = run === undefined || run.seed === "" ? "" : `seed ${run.seed}`;
   return [title, seed].filter((part) => part !== "").join(", ") || source.name;
@@ -14,6 +14,6 @@ export function nameOf({ run }: Recording, source: Source): string {
 export function diagnosisOf(recording: Recording, { state }: Progress): Diagnosis | undefined {
   if (state === "reading") return undefined;
   const diagnosis = diagnose(recording);
-  const isPartPassed = state !== "complete" && diagnosis.verdict === "passed";
-  return isPartPassed ? { ...diagnosis, verdict: "not recorded" } : diagnosis;
+  const isIncompletePass = state !== "complete" && diagnosis.verdict === "passed";
+  return isIncompletePass ? { ...diagnosis, verdict: "not recorded" } : diagnosis;
 }

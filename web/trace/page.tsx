@@ -6,16 +6,16 @@ import { SAVED_CONTENT_ID } from "../../src/lab/trace/index.ts";
 import { KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
 import { usePalette } from "../shared/use-palette.ts";
-import { KEYS, usePageKeys } from "./keys.ts";
-import { nameOf } from "./outcome.ts";
+import { SHORTCUTS, usePageKeys } from "./keys.ts";
+import { runName } from "./outcome.ts";
 import { ProgramView } from "./program/program-view.tsx";
-import { addressSources, embeddedSource, fileSource, type Source } from "./read/source.ts";
+import { embeddedSource, fileSource, type Source, sourcesFromUrl } from "./read/source.ts";
 import { Comparison, type ComparisonProps } from "./run-list/comparison.tsx";
 import { OpenPanel } from "./run-list/open-panel.tsx";
-import { namesOf, RunControls, RunList } from "./run-list/run-list.tsx";
+import { RunControls, RunList, uniqueRunNames } from "./run-list/run-list.tsx";
 import { useSummaries } from "./run-list/use-summaries.ts";
 import { saveAsPage } from "./save.ts";
-import { type Found, search } from "./search/search.ts";
+import { type SearchResult, search } from "./search/search.ts";
 import { useReading } from "./use-reading.ts";
 import { Viewer } from "./viewer.tsx";
 
@@ -39,72 +39,72 @@ export function Page(): JSX.Element {
   useEffect(() => {
     const embedded = embeddedSource("trace");
     if (embedded !== undefined) return setSources([embedded]);
-    addressSources().then(setSources, (error: Error) => setProblem(error.message));
+    sourcesFromUrl().then(setSources, (error: Error) => setProblem(error.message));
   }, []);
 
   // The browser's back button leads from a run to the list.
   useEffect(() => {
-    const follow = (): void => {
+    const onPopState = (): void => {
       setChosen(runIndexInUrl());
       setCompared(undefined);
     };
-    addEventListener("popstate", follow);
-    return () => removeEventListener("popstate", follow);
+    addEventListener("popstate", onPopState);
+    return () => removeEventListener("popstate", onPopState);
   }, []);
-  const onChoose = (place: number | undefined): void => {
-    const words = new URLSearchParams(location.search);
-    if (place === undefined) words.delete("run");
-    else words.set("run", String(place + 1));
-    history.pushState(null, "", `?${words}`);
+  const onChoose = (index: number | undefined): void => {
+    const params = new URLSearchParams(location.search);
+    if (index === undefined) params.delete("run");
+    else params.set("run", String(index + 1));
+    history.pushState(null, "", `?${params}`);
     scrollTo(0, 0);
-    setChosen(place);
+    setChosen(index);
   };
 
   useEffect(() => {
-    const over = (event: DragEvent): void => {
+    const onDrag = (event: DragEvent): void => {
       event.preventDefault();
       setDragging(event.type === "dragover");
     };
     const drop = (event: DragEvent): void => {
-      over(event);
+      onDrag(event);
       open(event.dataTransfer?.files ?? []);
     };
-    addEventListener("dragover", over);
-    addEventListener("dragleave", over);
+    addEventListener("dragover", onDrag);
+    addEventListener("dragleave", onDrag);
     addEventListener("drop", drop);
     return () => {
-      removeEventListener("dragover", over);
-      removeEventListener("dragleave", over);
+      removeEventListener("dragover", onDrag);
+      removeEventListener("dragleave", onDrag);
       removeEventListener("drop", drop);
     };
   }, [open]);
 
   const summaries = useSummaries(sources);
   const runs = { sources, summaries, onChoose };
-  const place = sources.length === 1 ? 0 : (chosen ?? -1);
-  const source = sources[place];
+  const runIndex = sources.length === 1 ? 0 : (chosen ?? -1);
+  const source = sources[runIndex];
   const other = sources[compared ?? -1];
-  const names = namesOf(runs);
+  const names = uniqueRunNames(runs);
   return (
     <div class="page" data-dragging={isDragging || undefined}>
       {source === undefined ? (
         <>
-          <TopBar page="trace" places={PLACES} />
+          <TopBar page="trace" pageUrls={PAGE_URLS} />
           {sources.length > 0 ? <RunList {...runs} /> : <OpenPanel problem={problem} onFiles={open} />}
         </>
       ) : (
         <OpenRun
-          key={source.name + place}
+          key={source.name + runIndex}
           source={source}
           compared={
             other && [
-              { source, name: names[place] ?? "" },
+              { source, name: names[runIndex] ?? "" },
               { source: other, name: names[compared ?? -1] ?? "" },
             ]
           }
           onFiles={open}
           onEndComparison={() => setCompared(undefined)}
-          runs={sources.length < 2 ? undefined : <RunControls {...runs} chosen={place} onCompare={setCompared} />}
+          runs={sources.length < 2 ? undefined : <RunControls {...runs} chosen={runIndex} onCompare={setCompared} />}
         />
       )}
       {isDragging && <div class="drop-here">Drop the trace here</div>}
@@ -118,7 +118,7 @@ function runIndexInUrl(): number | undefined {
   return run === null ? undefined : Number(run) - 1;
 }
 
-const PLACES =
+const PAGE_URLS =
   document.getElementById(SAVED_CONTENT_ID) === null ? { playground: "index.html", trace: "trace.html" } : {};
 
 function OpenRun({
@@ -138,26 +138,26 @@ function OpenRun({
   const reading = useReading(source);
   const palette = usePalette();
   const [query, setQuery] = useState("");
-  const [found, setFound] = useState<Found>();
+  const [found, setFound] = useState<SearchResult>();
   const [isSaving, setSaving] = useState(false);
   const save = (): void => {
     setSaving(true);
     saveAsPage(source).finally(() => setSaving(false));
   };
-  const box = useRef<HTMLInputElement>(null);
+  const searchInput = useRef<HTMLInputElement>(null);
 
-  const { areKeysShown, hideKeys } = usePageKeys(() => box.current?.focus());
+  const { areKeysShown, hideKeys } = usePageKeys(() => searchInput.current?.focus());
   const recording = reading?.recording;
   useEffect(() => {
     if (recording === undefined) return;
-    const control = new AbortController();
-    const waiting = setTimeout(async () => {
-      const result = await search(recording, query, control.signal);
-      if (!control.signal.aborted) setFound(result);
+    const controller = new AbortController();
+    const debounceTimer = setTimeout(async () => {
+      const result = await search(recording, query, controller.signal);
+      if (!controller.signal.aborted) setFound(result);
     }, 150);
     return () => {
-      clearTimeout(waiting);
-      control.abort();
+      clearTimeout(debounceTimer);
+      controller.abort();
     };
   }, [recording, reading?.progress.state, query]);
 
@@ -165,13 +165,13 @@ function OpenRun({
     <>
       <TopBar
         page="trace"
-        places={PLACES}
+        pageUrls={PAGE_URLS}
         facts={recording === undefined ? [source.name] : topBarFacts(recording, source)}
       >
         <label class="search">
           <span class="for-readers">Search</span>
           <input
-            ref={box}
+            ref={searchInput}
             type="search"
             placeholder="member, type, term, key"
             value={query}
@@ -200,7 +200,7 @@ function OpenRun({
           </ProgramView>
         ))}
       {areKeysShown && (
-        <KeysDialog keys={KEYS} onClose={hideKeys}>
+        <KeysDialog keys={SHORTCUTS} onClose={hideKeys}>
           <p class="quiet">On the timeline: scroll to zoom, drag to pan, and click to select.</p>
         </KeysDialog>
       )}
@@ -211,15 +211,17 @@ function OpenRun({
 /** Returns the summary items for the top bar, such as "seed 7", "5 members", "27.1 s" and "12,037 messages". */
 function topBarFacts(recording: Recording, source: Source): readonly string[] {
   const { replicas, memberships, endMs, messages } = recording;
-  const quiet = messages.quietCount;
+  const heartbeats = messages.quietCount;
   const counts = memberships.spans.map(({ from }) => replicas.filter((id) => memberships.has(id, from)).length);
   const [least, most] =
     counts.length === 0 ? [replicas.length, replicas.length] : [Math.min(...counts), Math.max(...counts)];
   return [
-    nameOf(recording, source),
+    runName(recording, source),
     `${least === most ? most : `${least} to ${most}`} ${most === 1 ? "member" : "members"}`,
     `${(endMs / 1000).toFixed(1)} s`,
     `${messages.count.toLocaleString("en")} messages`,
-    ...(quiet === 0 ? [] : [`${quiet.toLocaleString("en")} ${quiet === 1 ? "heartbeat" : "heartbeats"} hidden`]),
+    ...(heartbeats === 0
+      ? []
+      : [`${heartbeats.toLocaleString("en")} ${heartbeats === 1 ? "heartbeat" : "heartbeats"} hidden`]),
   ];
 }

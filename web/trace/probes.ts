@@ -2,14 +2,14 @@
 import type { Recording } from "../../src/lab/explain/index.ts";
 import type { ProbeEvent } from "../../src/lab/trace/index.ts";
 
-export interface Probing {
+export interface ProbePhase {
   /** When the run ended, in ms. */
   readonly from: number;
   readonly probes: readonly ProbeEvent[];
 }
 
 /** Undefined for a trace without probes. */
-export function probingOf(recording: Recording): Probing | undefined {
+export function findProbePhase(recording: Recording): ProbePhase | undefined {
   const probes: ProbeEvent[] = [];
   let from: number | undefined;
   for (let number = recording.eventCount; number >= 1; number--) {

@@ -8,7 +8,7 @@ import {
   type TracedOperation,
   why,
 } from "../../src/lab/explain/index.ts";
-import { rowAt } from "./event-line.ts";
+import { messageRowAt } from "./event-line.ts";
 import type { Highlight } from "./paint/arrows.ts";
 import type { Panel } from "./paint/timeline.ts";
 
@@ -24,7 +24,7 @@ export interface Scene {
 }
 
 /** If the steps cover at least this fraction of their overall time span, they are shown on one continuous axis. */
-const DENSE = 0.35;
+const SINGLE_AXIS_COVERAGE = 0.35;
 
 /** Builds the scene for a course run's primary cause, or else for a violation. Undefined if there is neither. */
 export function sceneOf(recording: Recording, cause: Cause | undefined, story: Story | undefined): Scene | undefined {
@@ -32,15 +32,18 @@ export function sceneOf(recording: Recording, cause: Cause | undefined, story: S
   const order = story?.order;
   const last = steps.at(-1);
   if (last === undefined) return cause && plainScene(recording, cause);
-  const broken = steps.findLast(({ isBroken }) => isBroken === true) ?? last;
-  const told = recording.violations.flatMap(({ violation }) => violation.operations ?? []);
-  const misfits = new Set([...told, ...[order?.misfit, broken].flatMap((one) => one?.operation ?? [])]);
+  const violatingStep = steps.findLast(({ isBroken }) => isBroken === true) ?? last;
+  const reportedOperations = recording.violations.flatMap(({ violation }) => violation.operations ?? []);
+  const violatingOperations = new Set([
+    ...reportedOperations,
+    ...[order?.misfit, violatingStep].flatMap((one) => one?.operation ?? []),
+  ]);
   const operations = new Set(steps.flatMap((step) => operationsOf(recording, step)));
   // Include the operation that cannot be linearized, but not the many others that the trace may report.
   if (order !== undefined) operations.add(order.misfit.operation);
   const highlights = new Map<number, Highlight>();
   for (const operation of operations) {
-    const isBroken = misfits.has(operation) || operationsOf(recording, broken).includes(operation);
+    const isBroken = violatingOperations.has(operation) || operationsOf(recording, violatingStep).includes(operation);
     for (const row of clientMessageRows(recording, operation)) highlights.set(row, { isBroken, operation });
   }
   for (const { messages = [], isBroken = false } of steps) {
@@ -49,7 +52,7 @@ export function sceneOf(recording: Recording, cause: Cause | undefined, story: S
       highlights.set(row, { ...known, isBroken: isBroken || known?.isBroken === true });
     }
   }
-  return { panels: panelsOf(steps), event: broken.event, highlights, broken: misfits, operations };
+  return { panels: panelsOf(steps), event: violatingStep.event, highlights, broken: violatingOperations, operations };
 }
 
 /** Builds the scene for a cause without steps, which shows all messages in the cause's time range. */
@@ -63,11 +66,11 @@ function operationsOf(recording: Recording, { event, messages = [], operation: o
   if (own !== undefined) return [own];
   const events = [event, ...messages.map((row) => recording.messages.sent.values[row] ?? event)];
   return events.flatMap((number) => {
-    const told = recording.event(number);
-    const asked = recording.operations.all.find((operation) => sendsOf(operation.attempts).includes(number));
-    if (asked !== undefined) return [asked.invoked.operation];
-    if ("operation" in told && told.operation !== undefined) return [told.operation];
-    const changes = told.type === "state" ? (told.log ?? []) : [];
+    const traced = recording.event(number);
+    const owner = recording.operations.all.find((operation) => sendsOf(operation.attempts).includes(number));
+    if (owner !== undefined) return [owner.invoked.operation];
+    if ("operation" in traced && traced.operation !== undefined) return [traced.operation];
+    const changes = traced.type === "state" ? (traced.log ?? []) : [];
     const entries = changes.flatMap((change) => (change.kind === "append" ? change.entries : []));
     return entries.flatMap(({ operation }) => operation ?? []);
   });
@@ -80,7 +83,7 @@ function operationsOf(recording: Recording, { event, messages = [], operation: o
 function clientMessageRows(recording: Recording, operation: number): readonly number[] {
   const known = recording.operations.of(operation);
   const sends = known === undefined ? [] : sendsOf(known.attempts.slice(-1));
-  if (sends.length > 0) return sends.flatMap((event) => rowAt(recording, event) ?? []);
+  if (sends.length > 0) return sends.flatMap((event) => messageRowAt(recording, event) ?? []);
   const steps = why(recording, { kind: "operation", operation })?.steps ?? [];
   return steps.flatMap(({ messages = [] }) => messages);
 }
@@ -92,12 +95,13 @@ function sendsOf(attempts: TracedOperation["attempts"]): readonly number[] {
 
 function panelsOf(steps: readonly StoryStep[]): readonly Panel[] {
   const ordered = steps
-    .map((step, place) => ({ ...step, number: place + 1 }))
+    .map((step, index) => ({ ...step, number: index + 1 }))
     .toSorted((one, other) => one.from - other.from);
   const [begin, end] = [Math.min(...steps.map(({ from }) => from)), Math.max(...steps.map(({ to }) => to))];
-  const shown = ordered.reduce((sum, { from, to }) => sum + (to - from), 0);
+  const coveredMs = ordered.reduce((sum, { from, to }) => sum + (to - from), 0);
   const margin = (end - begin) * 0.06;
-  if (shown >= (end - begin) * DENSE) return [{ range: { from: Math.max(0, begin - margin), to: end + margin } }];
+  if (coveredMs >= (end - begin) * SINGLE_AXIS_COVERAGE)
+    return [{ range: { from: Math.max(0, begin - margin), to: end + margin } }];
   const panels: Panel[] = [];
   for (const { at, from, to, name, number, isBroken = false } of ordered) {
     const before = panels.at(-1);

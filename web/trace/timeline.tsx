@@ -6,7 +6,7 @@ import type { Palette } from "../shared/term-colour.ts";
 import { useCanvas } from "../shared/timeline/canvas.ts";
 import { msAt, type TimeRange } from "../shared/timeline/time-scale.ts";
 import { useGestures } from "./gestures.ts";
-import { Detail } from "./paint/detail.ts";
+import { DetailSelector } from "./paint/detail.ts";
 import { OperationRows } from "./paint/operations.ts";
 import { hitTest, type PaintedPanel, paintTimeline, type TimelinePicture } from "./paint/timeline.ts";
 
@@ -37,21 +37,21 @@ export function Timeline({
   onRange,
   onPick,
 }: TimelineProps): JSX.Element {
-  const memory = useRef({ detail: new Detail(), rows: new OperationRows() });
+  const memory = useRef({ detail: new DetailSelector(), rows: new OperationRows() });
   const painted = useRef<readonly PaintedPanel[]>([]);
   const [hint, setHint] = useState<Hint>();
   const { heights, recording, members } = picture;
   const height = heights.axis + heights.lane * members.length + heights.clients;
-  const { canvas, width } = useCanvas(height, (context, wide) => {
-    painted.current = paintTimeline(context, palette, { ...picture, width: wide }, memory.current);
+  const { canvas, width } = useCanvas(height, (context, canvasWidth) => {
+    painted.current = paintTimeline(context, palette, { ...picture, width: canvasWidth }, memory.current);
   });
 
   const targetAt = (x: number, y: number): Target | undefined => {
     const panel = panelAt(painted.current, x);
     if (panel === undefined) return undefined;
-    const thing = hitTest(panel, { x, y });
-    if (thing !== undefined && "row" in thing) return { kind: "message", row: thing.row };
-    if (thing !== undefined) return { kind: "operation", operation: thing.operation };
+    const hit = hitTest(panel, { x, y });
+    if (hit !== undefined && "row" in hit) return { kind: "message", row: hit.row };
+    if (hit !== undefined) return { kind: "operation", operation: hit.operation };
     const member = members[Math.floor((y - heights.axis) / heights.lane)];
     return { kind: "moment", ms: msAt(panel.scale, x), member: y < heights.axis ? undefined : member };
   };
@@ -68,8 +68,8 @@ export function Timeline({
     if (gestures.move(pointer)) return setHint(undefined);
     if (pointer.pointerType !== "mouse") return;
     const target = targetAt(pointer.offsetX, pointer.offsetY);
-    const words = target === undefined ? undefined : textOf(target);
-    setHint(words === undefined ? undefined : { x: pointer.offsetX, y: pointer.offsetY, text: words });
+    const tooltip = target === undefined ? undefined : textOf(target);
+    setHint(tooltip === undefined ? undefined : { x: pointer.offsetX, y: pointer.offsetY, text: tooltip });
   };
 
   return (

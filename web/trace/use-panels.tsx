@@ -21,13 +21,13 @@ export function usePanels(
   const tabs = (
     <fieldset class="panel-tabs">
       <legend class="for-readers">Step in the diagram</legend>
-      {all.map((panel, place) => (
+      {all.map((panel, index) => (
         <button
           type="button"
-          key={place}
+          key={index}
           class="button"
           aria-pressed={panel === shown}
-          onClick={() => setChosen(place)}
+          onClick={() => setChosen(index)}
         >
           {panel.heading}
         </button>

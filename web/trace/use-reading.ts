@@ -4,7 +4,7 @@ import type { Recording } from "../../src/lab/explain/index.ts";
 import { type Progress, readTrace } from "./read/read-trace.ts";
 import type { Source } from "./read/source.ts";
 
-export interface Reading {
+export interface LoadedTrace {
   readonly recording: Recording;
   readonly progress: Progress;
   /** Grows with the recording. */
@@ -12,34 +12,36 @@ export interface Reading {
   readonly stop: () => void;
 }
 
-/** While loading, the pause between redraws is at least REDRAW_MS, and REDRAW_SHARE times the last redraw time. */
+/**
+ * While loading, the pause between redraws is at least REDRAW_MS, and REDRAW_PAUSE_FACTOR times the last redraw time.
+ */
 const REDRAW_MS = 200;
-const REDRAW_SHARE = 5;
+const REDRAW_PAUSE_FACTOR = 5;
 
-export function useReading(source: Source): Reading | undefined {
-  const [reading, setReading] = useState<Reading>();
+export function useReading(source: Source): LoadedTrace | undefined {
+  const [reading, setReading] = useState<LoadedTrace>();
   useEffect(() => {
-    const control = new AbortController();
+    const controller = new AbortController();
     let nextAt = 0;
-    const draw = (reading: Reading): void => {
+    const draw = (reading: LoadedTrace): void => {
       const began = performance.now();
       nextAt = Number.POSITIVE_INFINITY;
       setReading(reading);
       requestAnimationFrame(() =>
         setTimeout(() => {
-          nextAt = performance.now() + Math.max(REDRAW_MS, REDRAW_SHARE * (performance.now() - began));
+          nextAt = performance.now() + Math.max(REDRAW_MS, REDRAW_PAUSE_FACTOR * (performance.now() - began));
         }),
       );
     };
     const onProgress = (progress: Progress): void => {
-      if (isGone || (progress.state === "reading" && performance.now() < nextAt)) return;
-      draw({ recording, progress, eventCount: recording.eventCount, stop: () => control.abort() });
+      if (isCancelled || (progress.state === "reading" && performance.now() < nextAt)) return;
+      draw({ recording, progress, eventCount: recording.eventCount, stop: () => controller.abort() });
     };
-    let isGone = false;
-    const recording = readTrace(source, { signal: control.signal, onProgress });
+    let isCancelled = false;
+    const recording = readTrace(source, { signal: controller.signal, onProgress });
     return () => {
-      isGone = true;
-      control.abort();
+      isCancelled = true;
+      controller.abort();
     };
   }, [source]);
   return reading;

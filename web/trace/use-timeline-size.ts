@@ -4,7 +4,7 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import type { TimelineHeights } from "./paint/timeline.ts";
 
 const LANE = { least: 42, most: 110 };
-const CLIENTS_LEAST = 90;
+const CLIENTS_HEIGHT_MIN = 90;
 
 export interface Needs {
   readonly members: number;
@@ -19,28 +19,28 @@ export interface Needs {
  */
 export function useTimelineSize(
   element: RefObject<HTMLElement | null>,
-  { members, clients: wanted, below, hasHeadings }: Needs,
+  { members, clients: clientsHeight, below, hasHeadings }: Needs,
 ): { readonly heights: TimelineHeights; readonly width: number } {
-  const [room, setRoom] = useState({ height: 600, width: Number.MAX_VALUE, unit: 1, isNarrow: false });
+  const [viewport, setViewport] = useState({ height: 600, width: Number.MAX_VALUE, unit: 1, isNarrow: false });
   useLayoutEffect(() => {
     const measure = (): void => {
       const top = (element.current?.getBoundingClientRect().top ?? 0) + scrollY;
       const unit = Number.parseFloat(getComputedStyle(document.documentElement).fontSize) / 16;
       const width = (element.current?.querySelector(".timeline")?.clientWidth ?? 0) / unit;
       const next = { height: innerHeight - top, width, unit, isNarrow: innerWidth <= 760 };
-      setRoom((before) => (JSON.stringify(before) === JSON.stringify(next) ? before : next));
+      setViewport((before) => (JSON.stringify(before) === JSON.stringify(next) ? before : next));
     };
     measure();
     addEventListener("resize", measure);
     return () => removeEventListener("resize", measure);
   });
-  const { height, width, unit, isNarrow } = room;
+  const { height, width, unit, isNarrow } = viewport;
   // A panel's heading has two lines.
   const axis = Math.round((hasHeadings ? 47 : 28) * unit);
   const bar = 18 * unit;
-  if (isNarrow) return { heights: { axis, lane: 52 * unit, clients: CLIENTS_LEAST, bar }, width };
-  const lanes = height - axis - wanted - below;
+  if (isNarrow) return { heights: { axis, lane: 52 * unit, clients: CLIENTS_HEIGHT_MIN, bar }, width };
+  const lanes = height - axis - clientsHeight - below;
   const lane = Math.floor(Math.min(LANE.most, Math.max(LANE.least, lanes / unit / Math.max(1, members))) * unit);
-  const clients = Math.max(CLIENTS_LEAST, Math.floor(height - axis - lane * members - below) - 1);
+  const clients = Math.max(CLIENTS_HEIGHT_MIN, Math.floor(height - axis - lane * members - below) - 1);
   return { heights: { axis, lane, clients, bar }, width };
 }

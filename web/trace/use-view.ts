@@ -5,11 +5,11 @@ import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
 import { useKeys } from "./keys.ts";
 import { readLink, writeLink } from "./link.ts";
-import { momentEnd } from "./moment.ts";
+import { lastSimultaneousEvent } from "./moment.ts";
 import { MessageIndex } from "./search/message-index.ts";
-import { closeUp, including, nextEvent, type Walk, within } from "./search/navigation.ts";
+import { clampRange, closeUpRange, including, nextEvent, type SeekOptions } from "./search/navigation.ts";
 import type { Target } from "./timeline.tsx";
-import type { Reading } from "./use-reading.ts";
+import type { LoadedTrace } from "./use-reading.ts";
 
 export interface View {
   /** The visible time range, or undefined for the whole run. */
@@ -25,7 +25,7 @@ export interface View {
 
 export interface ViewActions {
   readonly goTo: (event: number) => void;
-  readonly walk: (walk: Walk) => void;
+  readonly walk: (walk: SeekOptions) => void;
   readonly setRange: (range: TimeRange) => void;
   readonly pick: (target: Target) => void;
   /** Requests an explanation at the current event. */
@@ -35,7 +35,7 @@ export interface ViewActions {
 }
 
 export interface ViewOptions {
-  readonly reading: Reading;
+  readonly reading: LoadedTrace;
   /** The replicas that have a lane. */
   readonly members: readonly TraceNodeId[];
   readonly whole: TimeRange;
@@ -45,7 +45,7 @@ export interface ViewOptions {
   readonly cause: number | undefined;
 }
 
-export interface Viewing {
+export interface ViewModel {
   readonly view: View;
   /** The displayed event, whether or not the user chose it. */
   readonly event: number;
@@ -55,7 +55,7 @@ export interface Viewing {
   readonly actions: ViewActions;
 }
 
-export function useView({ reading, members, whole, found, cause }: ViewOptions): Viewing {
+export function useView({ reading, members, whole, found, cause }: ViewOptions): ViewModel {
   const { recording, progress, eventCount } = reading;
   const [view, setView] = useState<View>(readLink);
   const index = useMemo(() => new MessageIndex(recording), [recording]);
@@ -67,17 +67,17 @@ export function useView({ reading, members, whole, found, cause }: ViewOptions):
     const { at } = recording.event(to);
     setView(({ question: _, message: __, ...before }) => {
       const isWide = before.range === undefined || before.range.to - before.range.from > (whole.to - whole.from) / 2;
-      const near = isWide && recording.messages.count > 200 ? closeUp(recording, index, at) : before.range;
-      const shown = near === undefined ? undefined : within(whole, including(near, at));
+      const zoomedRange = isWide && recording.messages.count > 200 ? closeUpRange(recording, index, at) : before.range;
+      const shown = zoomedRange === undefined ? undefined : clampRange(whole, including(zoomedRange, at));
       return { ...before, event: to, ...(shown !== undefined && { range: shown }), ...(question && { question }) };
     });
   };
-  const walk = (steps: Walk): void => {
-    const from = view.event ?? (steps.direction === 1 ? 0 : eventCount + 1);
-    const to = nextEvent(recording, from, { found, ...steps });
+  const walk = (options: SeekOptions): void => {
+    const from = view.event ?? (options.direction === 1 ? 0 : eventCount + 1);
+    const to = nextEvent(recording, from, { found, ...options });
     if (to !== undefined) goTo(to);
   };
-  const setRange = (to: TimeRange): void => setView((before) => ({ ...before, range: within(whole, to) }));
+  const setRange = (to: TimeRange): void => setView((before) => ({ ...before, range: clampRange(whole, to) }));
   const ask = (question: Question, member?: TraceNodeId): void =>
     setView((before) => ({ ...before, event, question, ...(member !== undefined && { member }) }));
   const pick = (target: Target): void => {
@@ -108,12 +108,13 @@ export function useView({ reading, members, whole, found, cause }: ViewOptions):
     member: view.member,
     moveMember: (by) => {
       const start = by > 0 ? -1 : 0;
-      const place = view.member === undefined ? start : members.indexOf(view.member);
-      const member = members[(place + by + members.length) % members.length];
+      const position = view.member === undefined ? start : members.indexOf(view.member);
+      const member = members[(position + by + members.length) % members.length];
       if (member !== undefined) setView((before) => ({ ...before, member }));
     },
     explain: () => {
-      if (view.member !== undefined) ask({ kind: "role", replica: view.member, event: momentEnd(recording, event) });
+      if (view.member !== undefined)
+        ask({ kind: "role", replica: view.member, event: lastSimultaneousEvent(recording, event) });
     },
   });
   useEffect(() => writeLink(view), [view]);

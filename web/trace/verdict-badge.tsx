@@ -2,18 +2,18 @@
 import type { JSX } from "preact";
 import type { Diagnosis } from "../../src/lab/explain/index.ts";
 
-const WORDS = { passed: ["✓", "Passed"], failed: ["✕", "Failed"], "not recorded": ["?", "No verdict"] } as const;
+const BADGES = { passed: ["✓", "Passed"], failed: ["✕", "Failed"], "not recorded": ["?", "No verdict"] } as const;
 
 export function VerdictBadge({ verdict }: Pick<Diagnosis, "verdict">): JSX.Element {
-  const [mark, word] = WORDS[verdict];
+  const [icon, word] = BADGES[verdict];
   return (
     <span class="badge" data-verdict={verdict}>
-      <span aria-hidden="true">{mark}</span> {word}
+      <span aria-hidden="true">{icon}</span> {word}
     </span>
   );
 }
 
 /** The text of a failure beside the badge, which already says "Failed". */
-export function besideBadge(failure: string): string {
+export function withoutFailedPrefix(failure: string): string {
   return failure.replace(/^Failed the check/, "Check");
 }

@@ -12,9 +12,9 @@ import {
 } from "../../src/lab/explain/index.ts";
 import type { Palette } from "../shared/term-colour.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
-import { lineOf, plainLine, rowAt } from "./event-line.ts";
-import { lanesOf, Members } from "./members.tsx";
-import { defaultQuestion, momentEnd } from "./moment.ts";
+import { describeEvent, messageRowAt, plainLine } from "./event-line.ts";
+import { Members, visibleReplicas } from "./members.tsx";
+import { defaultQuestion, lastSimultaneousEvent } from "./moment.ts";
 import { diagnosisOf } from "./outcome.ts";
 import type { Highlight } from "./paint/arrows.ts";
 import type { Panel } from "./paint/timeline.ts";
@@ -24,23 +24,23 @@ import { HeadlineBar } from "./panels/headline-bar.tsx";
 import { hasLogs, Logs } from "./panels/logs.tsx";
 import { MessagePanel } from "./panels/message-panel.tsx";
 import { NotableMoments } from "./panels/notable-moments.tsx";
-import { probingOf } from "./probes.ts";
+import { findProbePhase } from "./probes.ts";
 import type { Progress } from "./read/read-trace.ts";
 import { sceneOf } from "./scene.ts";
 import { OperationIndex } from "./search/operation-index.ts";
-import type { Found } from "./search/search.ts";
+import type { SearchResult } from "./search/search.ts";
 import { type Target, Timeline } from "./timeline.tsx";
 import { usePanels } from "./use-panels.tsx";
-import type { Reading } from "./use-reading.ts";
+import type { LoadedTrace } from "./use-reading.ts";
 import { useTimelineSize } from "./use-timeline-size.ts";
 import { useView } from "./use-view.ts";
 import { WholeRun } from "./whole-run.tsx";
 
 export interface ViewerProps {
   readonly name: string;
-  readonly reading: Reading;
+  readonly reading: LoadedTrace;
   readonly palette: Palette;
-  readonly found: Found | undefined;
+  readonly found: SearchResult | undefined;
   /** The controls for switching to other runs. */
   readonly runs?: JSX.Element | undefined;
 }
@@ -51,11 +51,14 @@ const MANY_MESSAGES = 10_000;
 export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JSX.Element {
   const { recording, progress, eventCount } = reading;
   const operationIndex = useMemo(() => new OperationIndex(recording), [recording]);
-  const members = useMemo(() => lanesOf(recording), [recording, eventCount]);
+  const members = useMemo(() => visibleReplicas(recording), [recording, eventCount]);
   const isRead = progress.state !== "reading";
   const diagnosis = useMemo(() => diagnosisOf(recording, progress), [recording, isRead]);
-  const told = useMemo(() => (isRead ? story(recording) : undefined), [recording, isRead]);
-  const scene = useMemo(() => sceneOf(recording, diagnosis?.causes[0], told), [recording, diagnosis, told]);
+  const failureStory = useMemo(() => (isRead ? story(recording) : undefined), [recording, isRead]);
+  const scene = useMemo(
+    () => sceneOf(recording, diagnosis?.causes[0], failureStory),
+    [recording, diagnosis, failureStory],
+  );
   const whole = wholeRunRange(recording, progress);
   const { view, event, isAtCause, index, actions } = useView({
     reading,
@@ -69,19 +72,19 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
   // Zooming replaces the steps' panels, but keeps the diagnosis beside them.
   const isDiagnosisShown = scene !== undefined && !hasCursor;
   const isOverview = !hasCursor && scene === undefined && recording.messages.count >= MANY_MESSAGES;
-  const settled = momentEnd(recording, isDiagnosisShown ? scene.event : event);
-  const state = useMemo(() => recording.stateAfter(settled), [recording, settled, eventCount]);
+  const stateEvent = lastSimultaneousEvent(recording, isDiagnosisShown ? scene.event : event);
+  const state = useMemo(() => recording.stateAfter(stateEvent), [recording, stateEvent, eventCount]);
   const question = view.question ?? defaultQuestion(recording, event);
   const answer = useMemo(
     () => (isOverview || question === undefined ? undefined : why(recording, question)),
     [recording, isRead, isOverview, JSON.stringify(question)],
   );
   const highlights = new Map(isDiagnosisShown ? scene.highlights : highlightsOf(hasCursor ? answer : undefined));
-  const selected = view.message ?? (hasCursor ? rowAt(recording, event) : undefined);
+  const selected = view.message ?? (hasCursor ? messageRowAt(recording, event) : undefined);
   if (selected !== undefined && !highlights.has(selected)) highlights.set(selected, { isBroken: false });
 
   const grid = useRef<HTMLDivElement>(null);
-  const order = shownScene && told?.order;
+  const order = shownScene && failureStory?.order;
   const allPanels = shownScene?.panels ?? [{ range: view.range ?? whole }];
   const { heights, width } = useTimelineSize(grid, {
     members: members.length,
@@ -93,26 +96,26 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
   const shownRange = view.range ?? (shownScene && rangeAcross(panels));
   // With several panels, hide the operations that are unrelated to the failure.
   const onlyOperations = allPanels.length > 1 ? shownScene?.operations : undefined;
-  const line = hasCursor ? lineOf(recording, event) : undefined;
+  const line = hasCursor ? describeEvent(recording, event) : undefined;
   const logs = hasLogs(state) && (
     <Logs
       recording={recording}
       members={members}
       view={state}
-      onPick={(replica, entry) => actions.ask({ kind: "entry", replica, index: entry, event: settled })}
+      onPick={(replica, entry) => actions.ask({ kind: "entry", replica, index: entry, event: stateEvent })}
     />
   );
   let moment: ComponentProps<typeof HeadlineBar>["moment"];
   if (isDiagnosisShown) moment = { kind: "cause" };
   else if (isOverview) moment = { kind: "whole" };
-  else moment = { kind: "event", event: settled, isChosen: hasCursor };
+  else moment = { kind: "event", event: stateEvent, isChosen: hasCursor };
   return (
     <main class="viewer">
       <HeadlineBar
         name={name}
         reading={reading}
         diagnosis={diagnosis}
-        told={told}
+        failureStory={failureStory}
         runs={runs}
         moment={moment}
         showCause={scene !== undefined && !isAtCause ? actions.reset : undefined}
@@ -141,12 +144,12 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
         <Members
           recording={recording}
           members={members}
-          event={isOverview ? undefined : settled}
+          event={isOverview ? undefined : stateEvent}
           chosenEvent={view.event}
           chosenMember={view.member}
           operations={onlyOperations?.size ?? operationIndex.count(shownRange ?? whole)}
           walk={actions.walk}
-          onPick={(replica) => actions.ask({ kind: "role", replica, event: settled }, replica)}
+          onPick={(replica) => actions.ask({ kind: "role", replica, event: stateEvent }, replica)}
         />
         <Timeline
           picture={{
@@ -185,10 +188,15 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
                   </button>
                 </div>
               )}
-              <DiagnosisPanel recording={recording} told={told} causes={diagnosis?.causes ?? []} goTo={actions.goTo} />
+              <DiagnosisPanel
+                recording={recording}
+                failureStory={failureStory}
+                causes={diagnosis?.causes ?? []}
+                goTo={actions.goTo}
+              />
               {logs && (
                 <section class="named-logs">
-                  <h2>Logs at {seconds(recording.event(settled).at)}</h2>
+                  <h2>Logs at {seconds(recording.event(stateEvent).at)}</h2>
                   {logs}
                 </section>
               )}
@@ -244,11 +252,11 @@ function rangeAcross(panels: readonly Panel[]): TimeRange {
  * Returns the time range of the whole run, with a small margin before the first event. While the trace is loading, the
  * end is extrapolated from the fraction that has been read.
  */
-function wholeRunRange(recording: Recording, { state, part }: Progress): TimeRange {
+function wholeRunRange(recording: Recording, { state, fraction }: Progress): TimeRange {
   const end = Math.max(1, recording.endMs);
-  const guessed = state !== "reading" || part === undefined || part < 0.02 ? end : end / part;
+  const guessed = state !== "reading" || fraction === undefined || fraction < 0.02 ? end : end / fraction;
   // Leave space for the marker of the last probe, which is at the very end.
-  const to = probingOf(recording) === undefined ? guessed : guessed * 1.01;
+  const to = findProbePhase(recording) === undefined ? guessed : guessed * 1.01;
   const first = recording.eventCount < 2 ? 0 : recording.event(2).at;
   return { from: Math.max(0, first - (to - first) * 0.05), to };
 }

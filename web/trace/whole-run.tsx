@@ -30,8 +30,8 @@ const FRAME_MIN = 8;
 export function WholeRun(props: WholeRunProps): JSX.Element {
   const { recording, members, eventCount, isRead, whole, shown, palette, onRange } = props;
   const scaleOf = (width: number): TimeScale => ({ ...whole, left: 0, width: Math.max(1, width - 2) });
-  const paint = (context: CanvasRenderingContext2D, wide: number): void => {
-    const scale = scaleOf(wide);
+  const paint = (context: CanvasRenderingContext2D, canvasWidth: number): void => {
+    const scale = scaleOf(canvasWidth);
     const laneHeight = LANES_HEIGHT / Math.max(1, members.length);
     const barHeight = Math.min(6, laneHeight * 0.85);
     const layout = { scale, members, top: 4, laneHeight, barHeight, lineWidth: 1.2 };

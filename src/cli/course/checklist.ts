@@ -1,6 +1,6 @@
 // The live checklist of `keelson course steps`.
 import { checklistLine, explanationLines, progressLine } from "../../course/report/index.ts";
-import { isJudged, protocolOf, type Step, type StepResult } from "../../course/steps/index.ts";
+import { isCompleted, protocolOf, type Step, type StepResult } from "../../course/steps/index.ts";
 import { STEP_TOPICS, type TraceEvent } from "../../lab/trace/index.ts";
 import { paintFor, StatusLines, wantsColors, writeStdout } from "../../platform/terminal/index.ts";
 
@@ -28,7 +28,7 @@ export class Checklist {
 
   add(result: StepResult): void {
     const colors = wantsColors(process.stdout, process.env);
-    const explanation = isJudged(result) ? explanationLines(result, this.#results) : [];
+    const explanation = isCompleted(result) ? explanationLines(result, this.#results) : [];
     const lines = [checklistLine(result, paintFor({ colors })), ...explanation];
     this.#results.push(result);
     this.#status.show([]);

@@ -40,19 +40,21 @@ export function loadConfigs(names: readonly string[]): readonly LoadedCourseConf
     .flatMap((name) => (name === "all" && !existsSync(name) ? COURSE_CONFIGS : [name]))
     .map(configFile);
   const resolved = files.map((file) => path.resolve(file));
-  return withUniqueNames(files.filter((_, at) => resolved.indexOf(resolved[at] ?? "") === at).map(load));
+  return withUniqueNames(files.filter((_, index) => resolved.indexOf(resolved[index] ?? "") === index).map(load));
 }
 
 /** Resolves `name` to an existing file, or to a bundled config given as NAME or configs/NAME.json. */
 function configFile(name: string): string {
   if (existsSync(name)) return name;
-  const own = path.join(CONFIGS, `${path.basename(name, ".json")}.json`);
+  const bundledFile = path.join(CONFIGS, `${path.basename(name, ".json")}.json`);
   const isUsualPath = name === path.basename(name) || path.dirname(path.normalize(name)) === "configs";
-  if (isUsualPath && existsSync(own)) return path.relative(process.cwd(), own);
-  throw new ConfigError(`there is no config "${name}"; specify a file, all, or one of ${ownConfigNames().join(", ")}`);
+  if (isUsualPath && existsSync(bundledFile)) return path.relative(process.cwd(), bundledFile);
+  throw new ConfigError(
+    `there is no config "${name}"; specify a file, all, or one of ${bundledConfigNames().join(", ")}`,
+  );
 }
 
-function ownConfigNames(): string[] {
+function bundledConfigNames(): string[] {
   const found = readdirSync(CONFIGS).map((file) => path.basename(file, ".json"));
   return [...COURSE_CONFIGS, ...found.filter((name) => !COURSE_CONFIGS.includes(name)).sort()];
 }

@@ -6,7 +6,7 @@ import { ConfigError, existingFile, integer, listOf, type ValueParser } from "..
 import { drawColumns } from "../lab/trace/columns/column-layout.ts";
 import type { ColumnEntry } from "../lab/trace/columns/entries.ts";
 import { entriesOf, type RecordedRun, readRun } from "../lab/trace/columns/recorded-run.ts";
-import { select } from "../lab/trace/columns/selection.ts";
+import { filterEntries } from "../lab/trace/columns/selection.ts";
 
 interface CourseLogOptions {
   readonly replica?: readonly string[];
@@ -52,26 +52,27 @@ async function printLog(path: string, options: CourseLogOptions): Promise<void> 
     throw new ConfigError(`--from ${fromSeconds} is after --to ${toSeconds}`);
   }
   const all = entriesOf(run, replicas);
-  const entries = select(all, { replicas, types, fromSeconds, toSeconds });
+  const entries = filterEntries(all, { replicas, types, fromSeconds, toSeconds });
   const colors = wantsColors(process.stdout, process.env);
   const paint = paintFor({ colors });
   const width = options.width ?? process.stdout.columns ?? 120;
   writeStdout(`${[...drawColumns(entries, { replicas, width, paint })].join("\n")}\n`, { colors });
-  if (entries.length === 0) writeStderr(`keelson: nothing matches${types === undefined ? "" : hintFor(run, all)}\n`);
+  if (entries.length === 0)
+    writeStderr(`keelson: nothing matches${types === undefined ? "" : availableTypesHint(run, all)}\n`);
 }
 
-function chosenReplicas({ replicas }: RecordedRun, asked: readonly string[] | undefined): readonly string[] {
-  const chosen = asked?.map((id) => (replicas.includes(id) ? id : id.toUpperCase())) ?? replicas;
+function chosenReplicas({ replicas }: RecordedRun, requested: readonly string[] | undefined): readonly string[] {
+  const chosen = requested?.map((id) => (replicas.includes(id) ? id : id.toUpperCase())) ?? replicas;
   const unknown = chosen.find((id) => !replicas.includes(id));
   if (unknown === undefined) return chosen;
   throw new ConfigError(`--replica ${unknown}: no such replica; the run has ${replicas.join(", ") || "no replicas"}`);
 }
 
 /** Lists the existing types, for a filter that matched none. */
-function hintFor({ trace }: RecordedRun, entries: readonly ColumnEntry[]): string {
+function availableTypesHint({ trace }: RecordedRun, entries: readonly ColumnEntry[]): string {
   const kinds = [...new Set(entries.map(({ type }) => type))].sort();
-  const untraced = trace.length > 0 ? "" : "; messages are shown only when the run was traced";
-  return `; this log has ${kinds.slice(0, 20).join(", ") || "nothing"}${untraced}`;
+  const noTraceHint = trace.length > 0 ? "" : "; messages are shown only when the run was traced";
+  return `; this log has ${kinds.slice(0, 20).join(", ") || "nothing"}${noTraceHint}`;
 }
 
 /** Accepts a time in seconds. */

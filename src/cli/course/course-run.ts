@@ -12,7 +12,7 @@ import {
 } from "../../course/report/index.ts";
 import type { CourseDisplay, RunResult } from "../../course/runner/index.ts";
 import { wantsColors, writeStderr, writeStdout } from "../../platform/terminal/index.ts";
-import { conclude, killReplicasOnSignals, makeRuns } from "./course.ts";
+import { finishRuns, killReplicasOnSignals, runConfigs } from "./course.ts";
 import { COURSE_CONFIGS, loadConfigs } from "./course-configs.ts";
 import { DEFAULT_REPLICAS, findReplica } from "./find-replica.ts";
 
@@ -61,19 +61,21 @@ async function run(
     const next = formatOriginalHeading(loaded.config.name);
     if (isAll && next !== heading) print(next);
     heading = next;
-    const [result] = await makeRuns([loaded], command, { out: "runs", display: createDisplay({ silence }) });
+    const [result] = await runConfigs([loaded], command, { out: "runs", display: createDisplay({ silence }) });
     if (result === undefined) continue;
     results.push(result);
     const { config } = loaded;
-    const shown = printableCopy(result);
-    const text = isAll ? formatOriginalRow(shown, { config, colors }) : formatOriginalRun(shown, { colors });
+    const printableResult = printableCopy(result);
+    const text = isAll
+      ? formatOriginalRow(printableResult, { config, colors })
+      : formatOriginalRun(printableResult, { colors });
     writeStdout(`${text}\n`, { colors });
-    const remarks = formatOriginalRemarks(shown);
+    const remarks = formatOriginalRemarks(printableResult);
     if (remarks !== "" && process.stderr.isTTY) writeStderr(`${remarks}\n`);
   }
   const passes = results.filter(({ passed }) => passed).length;
   if (isAll) print(`Passed ${passes} out of ${results.length} tests`);
-  await conclude(results, { view });
+  await finishRuns(results, { view });
 }
 
 function createDisplay({ silence }: { readonly silence: boolean }): CourseDisplay {

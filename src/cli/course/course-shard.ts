@@ -58,17 +58,17 @@ export function openShard(
     repeat,
   });
   if (resume) for (const file of jsonReportFiles(flags)) runs.resume(file);
-  save(runs, flags);
+  writeJsonReports(runs, flags);
   return runs;
 }
 
 /** Adds a result to the shard and its report. */
-export function keepResult(runs: ShardRuns, result: RunResult, flags: CourseShardFlags): void {
+export function recordResult(runs: ShardRuns, result: RunResult, flags: CourseShardFlags): void {
   runs.add(result);
-  save(runs, flags);
+  writeJsonReports(runs, flags);
 }
 
-function save(runs: ShardRuns, flags: CourseShardFlags): void {
+function writeJsonReports(runs: ShardRuns, flags: CourseShardFlags): void {
   for (const file of jsonReportFiles(flags)) writeReportFile(file, runs.report);
 }
 

@@ -3,13 +3,13 @@ import { randomInt } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { Command, Option } from "commander";
 import { didYouMean, shellWords, similarNames } from "../../base/index.ts";
-import { STEP_REPORT_FORMATS, tally, untestedLines } from "../../course/report/index.ts";
-import { isJudged, runSteps, STEPS, type Step, type StepResult, stepsFor } from "../../course/steps/index.ts";
+import { formatTotals, STEP_REPORT_FORMATS, untestedLines } from "../../course/report/index.ts";
+import { isCompleted, runSteps, STEPS, type Step, type StepResult, stepsFor } from "../../course/steps/index.ts";
 import { writeStdout } from "../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../flags.ts";
 import { manualPage, packageVersion, programName } from "../package.ts";
 import { Checklist } from "./checklist.ts";
-import { conclude, killReplicasOnSignals, SEEDS } from "./course.ts";
+import { finishRuns, killReplicasOnSignals, SEEDS } from "./course.ts";
 import { findReplica, replicaOption } from "./find-replica.ts";
 import { type ReportRequest, reportOption, requireDirectory, requireWritable } from "./report-flag.ts";
 
@@ -91,12 +91,12 @@ async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
     continues: flags.continue ?? false,
     producer: `keelson ${packageVersion()}`,
     replayOf: ({ name }) => `${programName()} ${shellWords(["course", "steps", name, ...replayFlags])}`,
-    observe: (event, of) => checklist.observe(event, of),
+    observe: (event, context) => checklist.observe(event, context),
     onResult: (result) => checklist.add(result),
   }).finally(() => checklist.close());
   for (const { format, file } of reports)
     writeFileSync(file, STEP_REPORT_FORMATS[format]({ replica: command.text, seed, steps: results }));
-  await concludeSteps(results, flags);
+  await finishSteps(results, flags);
   if (notice !== undefined) writeStdout(`${notice}\n`);
 }
 
@@ -106,22 +106,25 @@ function selectSteps(names: readonly string[], steps: readonly Step[]): readonly
   const unknown = names.find((name) => name !== "all" && !known.includes(name));
   if (unknown !== undefined) {
     const isFile = /[./]/.test(unknown);
-    const otherwise = isFile
+    const fallbackHint = isFile
       ? `; quote a command of several words, as in --replica "python3 kv.py"`
       : `; the steps are ${known.join(", ")}`;
-    const hint = didYouMean(similarNames(unknown, known)) || otherwise;
+    const hint = didYouMean(similarNames(unknown, known)) || fallbackHint;
     throw new ConfigError(`there is no step "${unknown}"${hint}`);
   }
   return names.length === 0 || names.includes("all") ? steps : steps.filter(({ name }) => names.includes(name));
 }
 
-async function concludeSteps(results: readonly StepResult[], { view = false }: StepsFlags): Promise<void> {
-  const judged = results.filter(isJudged);
+async function finishSteps(results: readonly StepResult[], { view = false }: StepsFlags): Promise<void> {
+  const decidedResults = results.filter(isCompleted);
   const hasSkipped = results.some(({ verdict }) => verdict === "not-run");
-  writeStdout(`\n${tally(results)}${hasSkipped ? " With --continue, all steps run." : ""}\n`);
+  writeStdout(`\n${formatTotals(results)}${hasSkipped ? " With --continue, all steps run." : ""}\n`);
   for (const line of untestedLines(results)) writeStdout(`${line}\n`);
-  if (!judged.some(({ verdict }) => verdict === "passed")) process.exitCode = 1;
-  if (judged.length === 0) return;
-  const runs = judged.map(({ verdict, attempt }) => ({ passed: verdict !== "failed", directory: attempt.directory }));
-  await conclude(runs, { view });
+  if (!decidedResults.some(({ verdict }) => verdict === "passed")) process.exitCode = 1;
+  if (decidedResults.length === 0) return;
+  const runs = decidedResults.map(({ verdict, attempt }) => ({
+    passed: verdict !== "failed",
+    directory: attempt.directory,
+  }));
+  await finishRuns(runs, { view });
 }

@@ -21,7 +21,7 @@ import { manualPage, packageVersion, programName } from "../package.ts";
 import { shardBaseOption, shardOption } from "../shard-flags.ts";
 import { showSite, tracesIn } from "../site/index.ts";
 import { loadConfigs } from "./course-configs.ts";
-import { type CourseShardFlags, keepResult, openShard, requireShardable } from "./course-shard.ts";
+import { type CourseShardFlags, openShard, recordResult, requireShardable } from "./course-shard.ts";
 import { findReplica, replicaOption } from "./find-replica.ts";
 import { reportOption, requireDirectory, requireWritable } from "./report-flag.ts";
 
@@ -32,7 +32,7 @@ interface CourseOptions extends CourseShardFlags {
   readonly out: string;
 }
 
-/** The options of `makeRuns`. */
+/** The options of `runConfigs`. */
 interface RunOptions extends Partial<CourseOptions>, Pick<CourseCampaignOptions, "display" | "isDue" | "onResult"> {
   readonly out: string;
 }
@@ -104,34 +104,34 @@ async function runCourse(names: readonly string[], options: CourseOptions): Prom
   else if (options.replica === undefined) writeStderr(`Testing ${command.text}\n`);
   const total = shard === undefined ? configs.length * options.repeat : shard.size - shard.results.length;
   const display = new ProgressDisplay(process.stderr, { total });
-  const made = await makeRuns(configs, command, {
+  const newResults = await runConfigs(configs, command, {
     ...options,
     display,
     isDue: shard && ((run) => shard.isDue(run)),
-    onResult: shard && ((result) => keepResult(shard, result, options)),
+    onResult: shard && ((result) => recordResult(shard, result, options)),
   }).finally(() => display.close());
-  const results = shard?.results ?? made;
+  const results = shard?.results ?? newResults;
   printResults(results);
   for (const { format, file } of reports) {
     // A shard has written its own JSON report.
     if (shard === undefined || format !== "json") writeFileSync(file, REPORT_FORMATS[format](results));
   }
-  await conclude(results, options);
+  await finishRuns(results, options);
   if (notice !== undefined) writeStdout(`${notice}\n`);
 }
 
 /** Prints one run in full, or a summary of several. */
 export function printResults(results: readonly ReportedRun[]): void {
   const colors = wantsColors(process.stdout, process.env);
-  const shown = printableCopy(results);
-  const [only] = shown;
-  const none = "This shard has no runs: there are more shards than runs.";
-  const text = results.length > 1 ? formatSummary(shown, { colors }) : only && formatRun(only, { colors });
-  writeStdout(`${text ?? none}\n`, { colors });
+  const printableResults = printableCopy(results);
+  const [only] = printableResults;
+  const noRunsMessage = "This shard has no runs: there are more shards than runs.";
+  const text = results.length > 1 ? formatSummary(printableResults, { colors }) : only && formatRun(only, { colors });
+  writeStdout(`${text ?? noRunsMessage}\n`, { colors });
 }
 
 /** Sets the exit status. With --view, opens the trace viewer; otherwise prints the viewer command if a run failed. */
-export async function conclude(results: readonly ViewedRun[], { view }: Pick<CourseOptions, "view">): Promise<void> {
+export async function finishRuns(results: readonly ViewedRun[], { view }: Pick<CourseOptions, "view">): Promise<void> {
   const failed = results.filter(({ passed }) => !passed);
   if (failed.length > 0) process.exitCode = 1;
   const traces = (runs: readonly ViewedRun[]) => tracesIn(runs.map(({ directory }) => directory));
@@ -144,16 +144,16 @@ export async function conclude(results: readonly ViewedRun[], { view }: Pick<Cou
 }
 
 /** Runs the configs. --seed overrides a config's own seed. */
-export async function makeRuns(
+export async function runConfigs(
   configs: readonly LoadedCourseConfig[],
   command: ReplicaCommand,
   { seed, repeat = 1, jobs = 1, out, trace, lenient = false, display, isDue, onResult }: RunOptions,
 ): Promise<readonly RunResult[]> {
-  const fallback = randomInt(1_000_000_000);
+  const randomSeed = randomInt(1_000_000_000);
   return runCampaign({
     plan: configs.map((loaded) => ({
       ...loaded,
-      seeds: seedsFrom(seed ?? loaded.config.seed ?? fallback, repeat),
+      seeds: seedsFrom(seed ?? loaded.config.seed ?? randomSeed, repeat),
     })),
     command,
     jobs,

@@ -33,7 +33,7 @@ export interface FoundReplica {
  * Keelson's own replica only if no file there looks like a replica and the run is not graded. Throws ConfigError.
  */
 export function findReplica(given: string | undefined, { isGraded }: { readonly isGraded: boolean }): FoundReplica {
-  const chosen = given ?? programOfProject();
+  const chosen = given ?? findDefaultProgram();
   const resolved = resolveReplica(chosen ?? fallbackReplica({ isGraded }));
   const result = resolved.ok ? buildReplica(resolved.command) : resolved;
   if (!result.ok) throw new ConfigError(given === undefined ? result.problem : `--replica: ${result.problem}`);
@@ -44,7 +44,7 @@ export function findReplica(given: string | undefined, { isGraded }: { readonly 
   return { command: { ...command, project: undefined }, notice: chosen === undefined ? notice : undefined };
 }
 
-function programOfProject(): string | undefined {
+function findDefaultProgram(): string | undefined {
   const present = PROGRAMS.filter((file) => lstatSync(file, { throwIfNoEntry: false }) !== undefined);
   const dangling = present.find((file) => !existsSync(file));
   if (dangling !== undefined) {

@@ -29,14 +29,14 @@ export async function applyUsers(session: Session, { users, roles }: UsersFile):
         "give it a passwordEnv, or connect with its --cert",
     );
   for (const role of new Set(["root", ...roles.keys()]))
-    if (!presentRoles.includes(role)) await report(auth.addRole(role), `Role ${role} created`);
+    if (!presentRoles.includes(role)) await printWhenDone(auth.addRole(role), `Role ${role} created`);
   for (const [role, permissions] of roles) await applyPermissions(session, role, permissions);
   const changed: Login[] = [];
   // Changing root's password invalidates this command's own token, so root comes last.
   for (const [user, declared] of [...users].sort(([a], [b]) => Number(a === "root") - Number(b === "root"))) {
     const { password } = declared;
     const isNew = !presentUsers.includes(user);
-    if (isNew) await report(auth.addUser(user, { password }), `User ${user} created`);
+    if (isNew) await printWhenDone(auth.addUser(user, { password }), `User ${user} created`);
     await applyRoles(auth, user, declared);
     if (isNew || password === undefined) continue;
     // While authentication is disabled, passwords cannot be tested, and there are no tokens to invalidate.
@@ -44,15 +44,15 @@ export async function applyUsers(session: Session, { users, roles }: UsersFile):
     await auth.changePassword(user, password);
     changed.push({ name: user, password });
   }
-  if (!isEnabled) await report(auth.enable(), "Authentication Enabled");
-  for (const user of changed) await report(requireSignIn(session, user), `Password of ${user.name} updated`);
+  if (!isEnabled) await printWhenDone(auth.enable(), "Authentication Enabled");
+  for (const user of changed) await printWhenDone(verifyNewPassword(session, user), `Password of ${user.name} updated`);
 }
 
 /**
  * Verifies a password change. Like etcd, a member silently ignores a new password for a user that was created without a
  * password.
  */
-async function requireSignIn(session: Session, user: Login): Promise<void> {
+async function verifyNewPassword(session: Session, user: Login): Promise<void> {
   if (await canAuthenticate(session, user)) return;
   throw new CommandFailure(
     `${user.name} can't sign in with the new password. A user created without a password cannot be given one: ` +
@@ -65,24 +65,24 @@ async function applyPermissions({ connection, write }: Session, role: string, wa
   const present = await auth.role(role);
   for (const permission of wanted) {
     const { type, key, rangeEnd } = permission;
-    if (present.some((one) => one.type === type && isSameRange(one, permission))) continue;
+    if (present.some((existing) => existing.type === type && isSameRange(existing, permission))) continue;
     if (isSameRange(permission, { type, ...keyRange("", { prefix: true }) }))
       writeStderr(`keelson: warning: the empty prefix gives role ${printable(role)} permission to ${type} all keys\n`);
     const granted = auth.grant(role, type, key, rangeEnd.length === 0 ? {} : { rangeEnd });
-    await report(granted, `Permission to ${type} ${rangeText(permission)} is granted to role ${role}`);
+    await printWhenDone(granted, `Permission to ${type} ${rangeText(permission)} is granted to role ${role}`);
   }
-  for (const { key, rangeEnd } of present.filter((one) => !wanted.some((other) => isSameRange(one, other)))) {
+  for (const { key, rangeEnd } of present.filter((existing) => !wanted.some((other) => isSameRange(existing, other)))) {
     const revoked = connection.unary(Auth.method.roleRevokePermission, { role, key, rangeEnd }, write);
-    await report(revoked, `Permission of ${rangeText({ key, rangeEnd })} is revoked from role ${role}`);
+    await printWhenDone(revoked, `Permission of ${rangeText({ key, rangeEnd })} is revoked from role ${role}`);
   }
 }
 
 async function applyRoles(auth: AuthCalls, user: string, { roles }: DeclaredUser): Promise<void> {
   const present = (await auth.user(user)).roles;
-  for (const role of roles.filter((one) => !present.includes(one)))
-    await report(auth.grantRole(user, role), `Role ${role} is granted to user ${user}`);
-  for (const role of present.filter((one) => !roles.includes(one)))
-    await report(auth.revokeRole(user, role), `Role ${role} is revoked from user ${user}`);
+  for (const role of roles.filter((name) => !present.includes(name)))
+    await printWhenDone(auth.grantRole(user, role), `Role ${role} is granted to user ${user}`);
+  for (const role of present.filter((name) => !roles.includes(name)))
+    await printWhenDone(auth.revokeRole(user, role), `Role ${role} is revoked from user ${user}`);
 }
 
 async function canAuthenticate({ connection, read }: Session, request: Login): Promise<boolean> {
@@ -95,7 +95,7 @@ async function canAuthenticate({ connection, read }: Session, request: Login): P
   }
 }
 
-async function report(change: Promise<unknown>, line: string): Promise<void> {
+async function printWhenDone(change: Promise<unknown>, line: string): Promise<void> {
   await change;
   writeStdout(`${printable(line)}\n`);
 }

@@ -14,7 +14,7 @@ export interface DiscoveryFlags {
   readonly insecureDiscovery: boolean;
 }
 
-export interface Discovered {
+export interface DiscoveryResult {
   readonly endpoints: readonly string[];
   /**
    * The name that members' certificates must be valid for. If undefined, each member's host name is used, which a
@@ -25,21 +25,21 @@ export interface Discovered {
 
 type Resolve = (name: string) => Promise<readonly { readonly name: string; readonly port: number }[]>;
 
-/** Creates the discovery options. `variable` looks up their defaults, such as ETCDCTL_DISCOVERY_SRV. */
-export function discoveryOptions(variable: (name: string) => string | undefined): readonly Option[] {
+/** Creates the discovery options. `getEnv` looks up their defaults, such as ETCDCTL_DISCOVERY_SRV. */
+export function discoveryOptions(getEnv: (name: string) => string | undefined): readonly Option[] {
   return [
     new Option("--discovery-srv <domain>", "discover members from the DNS SRV records of this domain").default(
-      variable("ETCDCTL_DISCOVERY_SRV"),
+      getEnv("ETCDCTL_DISCOVERY_SRV"),
     ),
     new Option("--discovery-srv-name <name>", "cluster name used as a suffix in the SRV service name").default(
-      variable("ETCDCTL_DISCOVERY_SRV_NAME"),
+      getEnv("ETCDCTL_DISCOVERY_SRV_NAME"),
     ),
     new Option(
       "--insecure-discovery [boolean]",
       "if false, use only discovered members that have a TLS certificate for the domain",
     )
       .argParser(parseBoolean)
-      .default(variable("ETCDCTL_INSECURE_DISCOVERY") !== "false"),
+      .default(getEnv("ETCDCTL_INSECURE_DISCOVERY") !== "false"),
   ].map((option) => option.hideHelp());
 }
 
@@ -47,7 +47,7 @@ export function discoveryOptions(variable: (name: string) => string | undefined)
 export async function discover(
   { discoverySrv: domain = "", discoverySrvName: name = "", insecureDiscovery }: DiscoveryFlags,
   resolve: Resolve = resolveSrv,
-): Promise<Discovered | undefined> {
+): Promise<DiscoveryResult | undefined> {
   if (domain === "") return undefined;
   const suffix = name === "" ? "" : `-${name}`;
   const services = [
@@ -55,14 +55,14 @@ export async function discover(
     ...(insecureDiscovery ? [{ scheme: "http", service: `_etcd-client${suffix}._tcp.${domain}` }] : []),
   ];
   const answers = await Promise.allSettled(services.map(({ service }) => resolve(service)));
-  const endpoints = answers.flatMap((answer, at) =>
+  const endpoints = answers.flatMap((answer, index) =>
     answer.status === "rejected"
       ? []
-      : answer.value.map(({ name: host, port }) => `${services[at]?.scheme}://${host}:${port}`),
+      : answer.value.map(({ name: host, port }) => `${services[index]?.scheme}://${host}:${port}`),
   );
   if (endpoints.length > 0) return { endpoints, serverName: insecureDiscovery ? undefined : domain };
-  const reasons = answers.map((answer, at) =>
-    answer.status === "rejected" ? messageOf(answer.reason) : `no records for ${services[at]?.service}`,
+  const reasons = answers.map((answer, index) =>
+    answer.status === "rejected" ? messageOf(answer.reason) : `no records for ${services[index]?.service}`,
   );
   throw new ConfigError(`--discovery-srv ${domain}: no member found: ${reasons.join("; ")}`);
 }

@@ -13,22 +13,22 @@ import { CommandFailure, type DatabaseFlags, type Session } from "./session.ts";
 export type EndpointAnswer<T> = { readonly endpoint: string } & ({ readonly answer: T } | { readonly error: RpcError });
 
 /** Returns the endpoints to query: --endpoints, or the client URLs of all members if `cluster` is set. */
-export async function endpointsToAsk(
+export async function endpointsToQuery(
   { connection, read, flags }: Session,
   { cluster, linearizable = true }: { readonly cluster: boolean; readonly linearizable?: boolean },
 ): Promise<readonly string[]> {
   if (!cluster) return flags.endpoints;
   const options = { ...read, requireLeader: linearizable };
   const { members, header } = await connection.unary(Cluster.method.memberList, { linearizable }, options);
-  const isOwn = (id: bigint): boolean => flags.dataDir !== undefined && id === header?.memberId;
-  const endpoints = members.flatMap(({ ID, clientURLs }) => (isOwn(ID) ? flags.endpoints : clientURLs));
+  const isEmbeddedMember = (id: bigint): boolean => flags.dataDir !== undefined && id === header?.memberId;
+  const endpoints = members.flatMap(({ ID, clientURLs }) => (isEmbeddedMember(ID) ? flags.endpoints : clientURLs));
   const socket = endpoints.find((url) => /^unixs?:/.test(url));
   if (socket === undefined) return endpoints;
   throw new CommandFailure(`--cluster cannot reach the socket ${socket}; run the command for each member instead`);
 }
 
 /**
- * Like `endpointsToAsk`, but works without a quorum. It then uses one member's local member list, or the endpoints of
+ * Like `endpointsToQuery`, but works without a quorum. It then uses one member's local member list, or the endpoints of
  * the flags if even that list is unavailable. Because members may be missing, it warns and sets the exit status.
  */
 export async function endpointsToDiagnose(
@@ -36,32 +36,32 @@ export async function endpointsToDiagnose(
   { cluster }: { readonly cluster: boolean },
 ): Promise<readonly string[]> {
   try {
-    return await endpointsToAsk(session, { cluster });
+    return await endpointsToQuery(session, { cluster });
   } catch (error) {
     if (!isOutage(error) || error instanceof UnreachableError) throw error;
-    const listed = await endpointsToAsk(session, { cluster, linearizable: false }).catch((localError: unknown) => {
+    const localList = await endpointsToQuery(session, { cluster, linearizable: false }).catch((localError: unknown) => {
       if (isOutage(localError)) return undefined; // for example, password authentication needs a quorum too
       throw localError;
     });
     const fallback =
-      listed === undefined ? "checking only --endpoints" : "using one member's list, which may be outdated";
+      localList === undefined ? "checking only --endpoints" : "using one member's list, which may be outdated";
     writeStderr(`keelson: warning: cannot get the current member list (${printable(messageOf(error))}); ${fallback}\n`);
     process.exitCode = 1;
-    return listed ?? session.flags.endpoints;
+    return localList ?? session.flags.endpoints;
   }
 }
 
-/** Calls `ask` concurrently with a separate connection to each endpoint. The results are in endpoint order. */
-export async function askEach<T>(
+/** Calls `call` concurrently with a separate connection to each endpoint. The results are in endpoint order. */
+export async function callEachEndpoint<T>(
   endpoints: readonly string[],
   flags: DatabaseFlags,
-  ask: (connection: Connection, endpoint: string) => Promise<T>,
+  call: (connection: Connection, endpoint: string) => Promise<T>,
 ): Promise<readonly EndpointAnswer<T>[]> {
   return Promise.all(
     endpoints.map(async (endpoint) => {
       const connection = connectTo([endpoint], flags);
       try {
-        return { endpoint, answer: await ask(connection, endpoint) };
+        return { endpoint, answer: await call(connection, endpoint) };
       } catch (error) {
         if (error instanceof RpcError) return { endpoint, error };
         throw error;
@@ -76,7 +76,7 @@ export async function askEach<T>(
  * Returns the first endpoint to complete a linearizable read, which proves that its member has every acknowledged
  * write. Throws CommandFailure with each endpoint's reason if none does.
  */
-export async function findCurrentEndpoint({ flags, read }: Session): Promise<string> {
+export async function findUpToDateEndpoint({ flags, read }: Session): Promise<string> {
   const candidates = flags.endpoints.map((endpoint) => ({ endpoint, connection: connectTo([endpoint], flags) }));
   try {
     return await Promise.any(
@@ -101,14 +101,14 @@ export function reportFailedEndpoints<T>(
   answers: readonly EndpointAnswer<T>[],
   formatFailure: (endpoint: string, reason: string) => string,
 ): readonly { readonly endpoint: string; readonly answer: T }[] {
-  const answered = answers.flatMap((one) => {
-    if ("answer" in one) return [one];
-    writeStderr(`${printable(formatFailure(one.endpoint, one.error.message))}\n`);
+  const successes = answers.flatMap((result) => {
+    if ("answer" in result) return [result];
+    writeStderr(`${printable(formatFailure(result.endpoint, result.error.message))}\n`);
     process.exitCode = 1;
     return [];
   });
   const [first] = answers;
-  if (answered.length === 0 && first !== undefined && "error" in first)
+  if (successes.length === 0 && first !== undefined && "error" in first)
     writeStderr(hintLine(first.error, process.stderr));
-  return answered;
+  return successes;
 }

@@ -2,8 +2,8 @@
 // means `--flag=true`.
 
 /** Boolean flags, which never consume the next argument. */
-const BOOLEANS = ["--insecure-skip-tls-verify", "--insecure-transport", "--insecure-discovery"];
-const WITH_VALUE = [
+const BOOLEAN_FLAGS = ["--insecure-skip-tls-verify", "--insecure-transport", "--insecure-discovery"];
+const FLAGS_WITH_VALUE = [
   "--endpoints",
   "--data-dir",
   "--write-out",
@@ -25,7 +25,7 @@ const WITH_SUBCOMMANDS = ["lease", "member", "user", "role", "auth", "endpoint",
 export function withBooleanValues(words: readonly string[]): readonly string[] {
   const dashes = words.indexOf("--");
   const end = dashes === -1 ? words.length : dashes;
-  return words.map((word, at) => (at < end && BOOLEANS.includes(word) ? `${word}=true` : word));
+  return words.map((word, index) => (index < end && BOOLEAN_FLAGS.includes(word) ? `${word}=true` : word));
 }
 
 /** Moves shared flags that precede the command or subcommand to the end of the arguments, or to just before `--`. */
@@ -50,8 +50,8 @@ function moveLeadingFlags(words: readonly string[]): readonly string[] {
 
 /** The number of arguments that a shared flag occupies; 0 if this isn't one. */
 function flagLength(word: string): number {
-  if (WITH_VALUE.includes(word)) return 2;
+  if (FLAGS_WITH_VALUE.includes(word)) return 2;
   const [name = ""] = word.split("=");
-  const hasValue = word !== name && [...WITH_VALUE, ...BOOLEANS].includes(name);
+  const hasValue = word !== name && [...FLAGS_WITH_VALUE, ...BOOLEAN_FLAGS].includes(name);
   return word === "--hex" || hasValue || /^-w[a-z]+$/.test(word) ? 1 : 0;
 }

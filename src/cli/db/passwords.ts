@@ -18,7 +18,7 @@ export async function credentialsOf(flags: CredentialFlags): Promise<Credentials
   const { user, password } = splitCredentials(flags.user);
   // As in etcdctl, a colon belongs to the name if --password is given.
   if (flags.password !== undefined) return { user: flags.user, password: flags.password };
-  return { user, password: password ?? (await typedPassword("Password: ")) };
+  return { user, password: password ?? (await readPassword("Password: ")) };
 }
 
 /** Splits `name` or `name:password`, as etcdctl does. */
@@ -28,7 +28,7 @@ export function splitCredentials(text: string): { readonly user: string; readonl
 }
 
 /** Asks on the terminal; otherwise takes the next line of standard input. Throws ConfigError if there is none. */
-async function typedPassword(question: string): Promise<string> {
+async function readPassword(question: string): Promise<string> {
   const password = process.stdin.isTTY === true ? await promptForLine(question) : await readPipedLine();
   if (password === undefined) throw new ConfigError("no password given");
   return password;
@@ -60,12 +60,12 @@ async function readPipedLine(): Promise<string | undefined> {
 }
 
 /** Prompts twice on a terminal. Without `isInteractive`, always reads the next line of standard input. */
-export async function newPassword(
+export async function readNewPassword(
   user: string,
   { isInteractive }: { readonly isInteractive: boolean },
 ): Promise<string> {
-  if (!isInteractive || process.stdin.isTTY !== true) return typedPassword("");
-  const password = await typedPassword(`Password of ${user}: `);
-  if ((await typedPassword(`Type password of ${user} again for confirmation: `)) === password) return password;
+  if (!isInteractive || process.stdin.isTTY !== true) return readPassword("");
+  const password = await readPassword(`Password of ${user}: `);
+  if ((await readPassword(`Type password of ${user} again for confirmation: `)) === password) return password;
   throw new ConfigError("the two passwords differ; nothing was changed");
 }

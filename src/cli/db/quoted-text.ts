@@ -29,10 +29,10 @@ const DECODER = new TextDecoder("utf-8", { fatal: true });
 /** Quotes bytes as Go quotes a string, escaping unprintable characters. */
 export function quote(bytes: Uint8Array): string {
   let text = "";
-  for (let at = 0; at < bytes.length; ) {
-    const { character, length } = characterAt(bytes, at);
-    text += character === undefined ? hexEscape(bytes[at] ?? 0) : quoteCharacter(character);
-    at += length;
+  for (let offset = 0; offset < bytes.length; ) {
+    const { character, length } = characterAt(bytes, offset);
+    text += character === undefined ? hexEscape(bytes[offset] ?? 0) : quoteCharacter(character);
+    offset += length;
   }
   return `"${text}"`;
 }
@@ -53,7 +53,7 @@ export function unquotePrefix(text: string): { readonly bytes: Uint8Array; reado
   // A regular expression would overflow its stack on a long value.
   let end = 1;
   while (end < text.length && text[end] !== '"' && text[end] !== "\n") end += text[end] === "\\" ? 2 : 1;
-  const bytes = text[end] === '"' ? unescaped(text.slice(1, end)) : undefined;
+  const bytes = text[end] === '"' ? decodeEscapes(text.slice(1, end)) : undefined;
   return bytes === undefined ? undefined : { bytes, rest: text.slice(end + 1) };
 }
 
@@ -73,22 +73,22 @@ function hexEscape(byte: number): string {
 /** The UTF-8 character at an offset, and its length in bytes. An invalid byte gives no character and length 1. */
 function characterAt(
   bytes: Uint8Array,
-  at: number,
+  offset: number,
 ): { readonly character: string | undefined; readonly length: number } {
-  const first = bytes[at] ?? 0;
+  const first = bytes[offset] ?? 0;
   const length = sequenceLength(first);
   try {
-    const character = DECODER.decode(bytes.subarray(at, at + length));
+    const character = DECODER.decode(bytes.subarray(offset, offset + length));
     if ([...character].length === 1) return { character, length };
   } catch {
     // not UTF-8
   }
-  return first === 0xef && bytes[at + 1] === 0xbb && bytes[at + 2] === 0xbf
+  return first === 0xef && bytes[offset + 1] === 0xbb && bytes[offset + 2] === 0xbf
     ? { character: "\ufeff", length: 3 } // the decoder drops a byte order mark
     : { character: undefined, length: 1 };
 }
 
-function unescaped(text: string): Uint8Array | undefined {
+function decodeEscapes(text: string): Uint8Array | undefined {
   const parts: Uint8Array[] = [];
   for (let rest = text; rest !== ""; ) {
     const [plain] = /^[^\\]+/.exec(rest) ?? [""];

@@ -13,15 +13,15 @@ export async function runProgram(
   { environment, signal }: { readonly environment: Readonly<Record<string, string>>; readonly signal?: AbortSignal },
 ): Promise<number> {
   const { child, exited } = startProgram(program, environment);
-  const end = (): void => {
+  const terminate = (): void => {
     child.kill("SIGTERM");
   };
-  signal?.addEventListener("abort", end, { once: true });
-  if (signal?.aborted === true) end();
+  signal?.addEventListener("abort", terminate, { once: true });
+  if (signal?.aborted === true) terminate();
   try {
     return await exited;
   } finally {
-    signal?.removeEventListener("abort", end);
+    signal?.removeEventListener("abort", terminate);
   }
 }
 
@@ -35,7 +35,9 @@ export function startProgram(
   const exited = new Promise<number>((resolve, reject) => {
     const advice = program.includes(" ") ? "; give the program and its arguments as separate words, or use sh -c" : "";
     child.on("error", (error) => reject(new CommandFailure(`cannot run ${program}: ${error.message}${advice}`)));
-    child.on("close", (status, by) => resolve(status ?? 128 + (by === null ? 0 : constants.signals[by])));
+    child.on("close", (status, signalName) =>
+      resolve(status ?? 128 + (signalName === null ? 0 : constants.signals[signalName])),
+    );
   });
   return { child, exited };
 }

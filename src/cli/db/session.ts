@@ -60,44 +60,44 @@ export class DatabaseCommand extends Command {
  * variables.
  */
 export function withDatabaseFlags(command: Command, environment: NodeJS.ProcessEnv = process.env): Command {
-  const variable = (name: string): string | undefined => environment[name] || undefined;
-  const endpoints = variable("KEELSON_ENDPOINTS") === undefined ? "ETCDCTL_ENDPOINTS" : "KEELSON_ENDPOINTS";
-  const from = <T>(name: string, parse: (text: string) => T, otherwise: string): T => {
+  const getEnv = (name: string): string | undefined => environment[name] || undefined;
+  const endpointsVariable = getEnv("KEELSON_ENDPOINTS") === undefined ? "ETCDCTL_ENDPOINTS" : "KEELSON_ENDPOINTS";
+  const defaultFromEnv = <T>(name: string, parse: (text: string) => T, fallback: string): T => {
     try {
-      return parse(variable(name) ?? otherwise);
+      return parse(getEnv(name) ?? fallback);
     } catch (error) {
       throw new ConfigError(`${name}: ${messageOf(error)}`);
     }
   };
   const shared = [
     new Option("--endpoints <list>", "comma-separated client addresses of members; use https:// for TLS")
-      .argParser(endpointList)
-      .default(from(endpoints, endpointList, DEFAULT_ENDPOINT), variable(endpoints) ?? DEFAULT_ENDPOINT),
+      .argParser(parseEndpoints)
+      .default(
+        defaultFromEnv(endpointsVariable, parseEndpoints, DEFAULT_ENDPOINT),
+        getEnv(endpointsVariable) ?? DEFAULT_ENDPOINT,
+      ),
     new Option(
       "--data-dir <directory>",
       "connect to the embedded member running in this directory, instead of --endpoints",
     ),
     new Option("-w, --write-out <format>", "output format")
       .choices(FORMATS)
-      .default(from("ETCDCTL_WRITE_OUT", parseFormat, "simple")),
-    new Option("--hex", "print keys and values in hexadecimal").default(variable("ETCDCTL_HEX") === "true"),
+      .default(defaultFromEnv("ETCDCTL_WRITE_OUT", parseFormat, "simple")),
+    new Option("--hex", "print keys and values in hexadecimal").default(getEnv("ETCDCTL_HEX") === "true"),
     new Option("--dial-timeout <time>", "connection timeout")
       .argParser(duration)
-      .default(from("ETCDCTL_DIAL_TIMEOUT", duration, "2s"), variable("ETCDCTL_DIAL_TIMEOUT") ?? "2s"),
+      .default(defaultFromEnv("ETCDCTL_DIAL_TIMEOUT", duration, "2s"), getEnv("ETCDCTL_DIAL_TIMEOUT") ?? "2s"),
     new Option("--command-timeout <time>", "request timeout")
       .argParser(duration)
-      .default(from("ETCDCTL_COMMAND_TIMEOUT", duration, "5s"), variable("ETCDCTL_COMMAND_TIMEOUT") ?? "5s"),
+      .default(defaultFromEnv("ETCDCTL_COMMAND_TIMEOUT", duration, "5s"), getEnv("ETCDCTL_COMMAND_TIMEOUT") ?? "5s"),
     // The help names these two variables, because their values may hold a password.
     new Option("--user <name>", "user name, or user:password; prompts for the password if you omit it").default(
-      variable("ETCDCTL_USER"),
+      getEnv("ETCDCTL_USER"),
       "$ETCDCTL_USER",
     ),
-    new Option("--password <password>", "password for --user").default(
-      variable("ETCDCTL_PASSWORD"),
-      "$ETCDCTL_PASSWORD",
-    ),
-    ...tlsOptions(variable),
-    ...discoveryOptions(variable),
+    new Option("--password <password>", "password for --user").default(getEnv("ETCDCTL_PASSWORD"), "$ETCDCTL_PASSWORD"),
+    ...tlsOptions(getEnv),
+    ...discoveryOptions(getEnv),
   ];
   for (const option of shared) command.addOption(option.helpGroup(FLAGS_HEADING));
   return command;
@@ -107,11 +107,14 @@ export function withDatabaseFlags(command: Command, environment: NodeJS.ProcessE
  * Runs a command's action. As in etcdctl, a failed request gives one line on standard error and exit status 1. Invalid
  * flags throw ConfigError.
  */
-export async function inSession(given: DatabaseFlags, action: (session: Session) => Promise<void>): Promise<void> {
+export async function inSession(
+  parsedFlags: DatabaseFlags,
+  action: (session: Session) => Promise<void>,
+): Promise<void> {
   for (const warning of misspeltVariables(process.env)) writeStderr(`keelson: warning: ${printable(warning)}\n`);
-  const { dataDir } = given;
-  const target = dataDir === undefined ? await discover(given) : { endpoints: [EMBEDDED_ENDPOINT] };
-  const flags = { ...given, ...target, credentials: await credentialsOf(given) };
+  const { dataDir } = parsedFlags;
+  const target = dataDir === undefined ? await discover(parsedFlags) : { endpoints: [EMBEDDED_ENDPOINT] };
+  const flags = { ...parsedFlags, ...target, credentials: await credentialsOf(parsedFlags) };
   const connection = connectTo(flags.endpoints, flags);
   try {
     if (dataDir !== undefined && !(await hasRunningMember(dataDir)))
@@ -146,10 +149,10 @@ export class CommandFailure extends Error {
 export function reportFailure(error: unknown): void {
   if (!(error instanceof RpcError) && !(error instanceof CommandFailure)) throw error;
   const isUnknown = error instanceof IndeterminateError && errorNameOf(error) !== "applied";
-  const doubt = isUnknown ? " (the request may or may not have been applied)" : "";
+  const unknownOutcomeNote = isUnknown ? " (the request may or may not have been applied)" : "";
   const hint = unreachableHint(error);
   const end = hint === undefined ? `\n${hintLine(error, process.stderr)}` : `; ${hint}\n`;
-  writeStderr(`Error: ${printable(error.message)}${doubt}${end}`);
+  writeStderr(`Error: ${printable(error.message)}${unknownOutcomeNote}${end}`);
   process.exitCode = error instanceof CommandFailure ? error.exitStatus : 1;
 }
 
@@ -177,7 +180,7 @@ export async function whenAborted(signal: AbortSignal): Promise<void> {
   if (!signal.aborted) await once(signal, "abort");
 }
 
-function endpointList(text: string): readonly string[] {
+function parseEndpoints(text: string): readonly string[] {
   const endpoints = text.split(",").filter((endpoint) => endpoint.trim() !== "");
   if (endpoints.length === 0)
     throw new InvalidArgumentError("Allowed: host:port or https://host:port, several separated by commas.");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { expendable, type Snapshot, selectToFreeSpace } from "./snapshot-retention.ts";
+import { deletableSnapshots, type Snapshot, selectToFreeSpace } from "./snapshot-retention.ts";
 
 /** Builds 10-byte snapshots, newest first and named by index. "1@5" means cluster 1 at revision 5. */
 function seriesOf(...origins: readonly string[]): readonly Snapshot[] {
@@ -29,7 +29,7 @@ for (const [name, origins, expected] of [
   ["retention keeps the last snapshot of an unknown cluster", ["1@2", "unknown", "unknown"], [2]],
   ["a corrupt snapshot does not supersede an intact snapshot", ["damaged", "1@9", "damaged"], [0, 2]],
 ] as const)
-  test(name, () => assert.deepEqual(positionsOf(expendable(seriesOf(...origins))), expected));
+  test(name, () => assert.deepEqual(positionsOf(deletableSnapshots(seriesOf(...origins))), expected));
 
 test("--make-room deletes the oldest snapshots first, and only if that frees enough space", () => {
   const series = seriesOf("2@3", "2@2", "2@1", "1@9", "1@5");

@@ -16,7 +16,7 @@ export interface Snapshot {
 }
 
 /** Returns the snapshots that are corrupt or superseded. Both `series` and the result are sorted newest first. */
-export function expendable(series: readonly Snapshot[]): readonly Snapshot[] {
+export function deletableSnapshots(series: readonly Snapshot[]): readonly Snapshot[] {
   const highestRevisions = new Map<bigint | "unknown", number>();
   return series.filter(({ origin }) => {
     if (origin === "damaged") return true;
@@ -27,13 +27,13 @@ export function expendable(series: readonly Snapshot[]): readonly Snapshot[] {
   });
 }
 
-/** Returns the oldest deletable snapshots whose deletion frees `lackingBytes`, or undefined if that is impossible. */
-export function selectToFreeSpace(series: readonly Snapshot[], lackingBytes: number): readonly Snapshot[] | undefined {
-  const oldestFirst = expendable(series).toReversed();
+/** Returns the oldest deletable snapshots whose deletion frees `neededBytes`, or undefined if that is impossible. */
+export function selectToFreeSpace(series: readonly Snapshot[], neededBytes: number): readonly Snapshot[] | undefined {
+  const oldestFirst = deletableSnapshots(series).toReversed();
   let freedBytes = 0;
   for (const [position, { bytes }] of oldestFirst.entries()) {
     freedBytes += bytes;
-    if (freedBytes >= lackingBytes) return oldestFirst.slice(0, position + 1);
+    if (freedBytes >= neededBytes) return oldestFirst.slice(0, position + 1);
   }
   return undefined;
 }

@@ -6,7 +6,7 @@ import { freeBytes } from "../../platform/files/index.ts";
 import { writeStderr, writeStdout } from "../../platform/terminal/index.ts";
 import { readOrigin, ServerConfigError } from "../../server/index.ts";
 import { CommandFailure } from "./session.ts";
-import { expendable, type Snapshot, selectToFreeSpace } from "./snapshot-retention.ts";
+import { deletableSnapshots, type Snapshot, selectToFreeSpace } from "./snapshot-retention.ts";
 
 const NAME = /^snapshot-\d{8}T\d{6}Z\.db$/;
 /** Allows for file system metadata. */
@@ -33,13 +33,13 @@ interface SeriesOptions {
  */
 export async function saveInSeries(directory: string, { keep, makeRoom, save }: SeriesOptions): Promise<void> {
   // Remove partial files left by killed saves, which would otherwise fill the disk.
-  for (const name of namesIn(directory))
+  for (const name of listDirectory(directory))
     if (name.endsWith(".part") && NAME.test(path.parse(name).name)) remove(path.join(directory, name));
   const file = path.join(directory, `snapshot-${new Date().toISOString().replace(/[-:]|\.\d+/g, "")}.db`);
   await save({ path: file, reserve: makeRoom ? (bytes) => reserve(directory, bytes) : undefined });
   // The new file comes first even if the clock was set back.
-  const series = [file, ...seriesIn(directory).filter((other) => other !== file)].map(inspectSnapshot);
-  const superseded = new Set(expendable(series));
+  const series = [file, ...listSnapshots(directory).filter((other) => other !== file)].map(inspectSnapshot);
+  const superseded = new Set(deletableSnapshots(series));
   for (const [position, snapshot] of series.entries()) {
     if (position === 0) continue;
     if (!superseded.has(snapshot))
@@ -51,9 +51,9 @@ export async function saveInSeries(directory: string, { keep, makeRoom, save }: 
 
 /** Deletes old snapshots to make space for a new one. Deletes nothing if that would not free enough. */
 function reserve(directory: string, bytes: number): void {
-  const lackingBytes = bytes * OVERHEAD_FACTOR - freeBytes(directory);
-  if (lackingBytes <= 0) return;
-  const toDelete = selectToFreeSpace(seriesIn(directory).map(inspectSnapshot), lackingBytes);
+  const neededBytes = bytes * OVERHEAD_FACTOR - freeBytes(directory);
+  if (neededBytes <= 0) return;
+  const toDelete = selectToFreeSpace(listSnapshots(directory).map(inspectSnapshot), neededBytes);
   const outcome = toDelete === undefined ? "even without the older ones" : "so fewer than --keep remain";
   writeStderr(`warning: ${directory} has no space for a snapshot of ${bytes} bytes, ${outcome}; enlarge the disk\n`);
   for (const { file } of toDelete ?? []) remove(file);
@@ -77,12 +77,12 @@ function formatOrigin({ origin }: Snapshot): string {
 }
 
 /** The paths of the snapshots, newest first. Throws CommandFailure. */
-export function seriesIn(directory: string): readonly string[] {
-  const names = namesIn(directory).filter((name) => NAME.test(name));
+export function listSnapshots(directory: string): readonly string[] {
+  const names = listDirectory(directory).filter((name) => NAME.test(name));
   return names.map((name) => path.join(directory, name)).toReversed();
 }
 
-function namesIn(directory: string): readonly string[] {
+function listDirectory(directory: string): readonly string[] {
   try {
     return readdirSync(directory).sort();
   } catch (error) {

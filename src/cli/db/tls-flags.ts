@@ -14,22 +14,22 @@ export interface TlsFlags {
   readonly serverName?: string | undefined;
 }
 
-/** Creates the TLS options. `variable` looks up their defaults, such as ETCDCTL_CACERT. */
-export function tlsOptions(variable: (name: string) => string | undefined): readonly Option[] {
-  const file = (flag: string, description: string): Option => {
+/** Creates the TLS options. `getEnv` looks up their defaults, such as ETCDCTL_CACERT. */
+export function tlsOptions(getEnv: (name: string) => string | undefined): readonly Option[] {
+  const fileOption = (flag: string, description: string): Option => {
     const name = flag.slice(2);
-    return new Option(`${flag} <file>`, description).default(variable(`ETCDCTL_${name.toUpperCase()}`));
+    return new Option(`${flag} <file>`, description).default(getEnv(`ETCDCTL_${name.toUpperCase()}`));
   };
   return [
-    file("--cacert", "CA certificate for verifying members"),
-    file("--cert", "client certificate for mutual TLS"),
-    file("--key", "private key of --cert"),
+    fileOption("--cacert", "CA certificate for verifying members"),
+    fileOption("--cert", "client certificate for mutual TLS"),
+    fileOption("--key", "private key of --cert"),
     new Option("--insecure-skip-tls-verify [boolean]", "do not verify server certificates")
       .argParser(parseBoolean)
-      .default(variable("ETCDCTL_INSECURE_SKIP_TLS_VERIFY") === "true"),
+      .default(getEnv("ETCDCTL_INSECURE_SKIP_TLS_VERIFY") === "true"),
     new Option("--insecure-transport [boolean]", "if false, use TLS unless an endpoint starts with http://")
       .argParser(parseBoolean)
-      .default(variable("ETCDCTL_INSECURE_TRANSPORT") !== "false")
+      .default(getEnv("ETCDCTL_INSECURE_TRANSPORT") !== "false")
       .hideHelp(),
   ];
 }

@@ -26,7 +26,7 @@ import {
   rangeRequestOf,
 } from "./kv-requests.ts";
 import { unquotePrefix } from "./quoted-text.ts";
-import { splitWords, trimmed, type Word } from "./txn-words.ts";
+import { splitWords, trimWhitespace, type Word } from "./txn-words.ts";
 import { hexId } from "./values.ts";
 
 /** The prompt of each part on a terminal. */
@@ -53,20 +53,20 @@ export class TxnReader {
   }
 
   /** Adds a line, and returns whether the transaction is complete. Only empty lines and comments may follow then. */
-  take(line: string): boolean {
+  addLine(line: string): boolean {
     this.#lines += 1;
     this.#characters += line.length;
     try {
-      this.#add(trimmed(line));
+      this.#parseLine(trimWhitespace(line));
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
-      const advice = trimmed(line).includes("\r") ? "; end lines with LF or CRLF, not with CR alone" : "";
+      const advice = trimWhitespace(line).includes("\r") ? "; end lines with LF or CRLF, not with CR alone" : "";
       throw new ConfigError(`line ${this.#lines}: ${error.message}${advice}`);
     }
     return this.#part === PROMPTS.length;
   }
 
-  #add(line: string): void {
+  #parseLine(line: string): void {
     if (this.#lines > LINES_MAX || this.#characters > CHARACTERS_MAX)
       throw new ConfigError(`a transaction may have at most ${LINES_MAX} lines and ${CHARACTERS_MAX} characters`);
     if (line === "") this.#part = Math.min(this.#part + 1, PROMPTS.length);
@@ -74,7 +74,7 @@ export class TxnReader {
     else if (this.#part < PROMPTS.length) this.#parts[this.#part === 1 ? 1 : 2].push(parseOperation(line));
     else if (!line.startsWith("#"))
       throw new ConfigError(
-        `${shown(line)}: the third empty line has ended the transaction; put only one between its parts`,
+        `${truncate(line)}: the third empty line has ended the transaction; put only one between its parts`,
       );
   }
 
@@ -95,7 +95,7 @@ const RELATION = /^\s*\)\s*(=|!=|<|>)\s*/;
 
 /** `version("k") > "0"`: create, mod, version, value or lease; =, !=, < or >. Throws ConfigError. */
 export function parseComparison(line: string): Comparison {
-  const malformed = (why: string): ConfigError => new ConfigError(`malformed comparison: ${shown(line)} (${why})`);
+  const malformed = (why: string): ConfigError => new ConfigError(`malformed comparison: ${truncate(line)} (${why})`);
   const target = COMPARISON.exec(line);
   if (target === null) throw malformed('expected something like value("key") = "text"');
   const key = unquotePrefix(line.slice(target[0].length));
@@ -115,7 +115,7 @@ function buildComparison(
   operand: Uint8Array,
   malformed: (why: string) => ConfigError,
 ): Comparison {
-  const number = (): number => {
+  const integerOperand = (): number => {
     const text = Buffer.from(operand).toString();
     const value = Number(text);
     if (!/^[-+]?\d+$/.test(text) || !Number.isSafeInteger(value)) throw malformed("the operand must be an integer");
@@ -124,13 +124,13 @@ function buildComparison(
   switch (target.toLowerCase()) {
     case "ver":
     case "version":
-      return compare.version(key, relation, number());
+      return compare.version(key, relation, integerOperand());
     case "c":
     case "create":
-      return compare.createRevision(key, relation, number());
+      return compare.createRevision(key, relation, integerOperand());
     case "m":
     case "mod":
-      return compare.modRevision(key, relation, number());
+      return compare.modRevision(key, relation, integerOperand());
     case "val":
     case "value":
       return compare.value(key, relation, operand);
@@ -155,23 +155,23 @@ export function parseOperation(line: string): Operation {
   try {
     operation = parseOperationWords(splitWords(line));
   } catch (error) {
-    throw error instanceof ConfigError ? new ConfigError(`${shown(line)}: ${error.message}`) : error;
+    throw error instanceof ConfigError ? new ConfigError(`${truncate(line)}: ${error.message}`) : error;
   }
   if (operation !== undefined) return operation;
-  throw new ConfigError(`invalid request in a transaction: ${shown(line)}; allowed: get, put, del`);
+  throw new ConfigError(`invalid request in a transaction: ${truncate(line)}; allowed: get, put, del`);
 }
 
 function parseOperationWords([name, ...words]: readonly Word[]): Operation | undefined {
   const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
   switch (name?.latin1) {
     case "get": {
-      const { args, flags } = read<GetFlags>(getSyntax(), words);
+      const { args, flags } = parseArguments<GetFlags>(getSyntax(), words);
       const [key = "", rangeEnd] = args;
       const end = rangeEnd === undefined ? undefined : bytes(rangeEnd);
       return { request: { case: "requestRange", value: rangeRequestOf(bytes(key), end, flags) } };
     }
     case "put": {
-      const { args, flags } = read<PutFlags>(putSyntax(), words);
+      const { args, flags } = parseArguments<PutFlags>(putSyntax(), words);
       const [key = "", value] = args;
       if (flags.ttl !== undefined)
         throw new ConfigError("--ttl is not supported in a transaction; grant a lease, and pass its ID with --lease");
@@ -179,7 +179,7 @@ function parseOperationWords([name, ...words]: readonly Word[]): Operation | und
       return { request: { case: "requestPut", value: putRequestOf(bytes(key), bytes(value ?? ""), flags) } };
     }
     case "del": {
-      const { args, flags } = read<DeleteFlags>(deleteSyntax(), words);
+      const { args, flags } = parseArguments<DeleteFlags>(deleteSyntax(), words);
       const [key = "", rangeEnd] = args;
       const end = rangeEnd === undefined ? undefined : bytes(rangeEnd);
       if (end !== undefined && words.some(({ isAmbiguous }) => isAmbiguous))
@@ -193,7 +193,10 @@ function parseOperationWords([name, ...words]: readonly Word[]): Operation | und
   }
 }
 
-function read<F>(command: Command, words: readonly Word[]): { readonly args: readonly string[]; readonly flags: F } {
+function parseArguments<F>(
+  command: Command,
+  words: readonly Word[],
+): { readonly args: readonly string[]; readonly flags: F } {
   command
     .helpOption(false)
     .exitOverride()
@@ -207,11 +210,11 @@ function read<F>(command: Command, words: readonly Word[]): { readonly args: rea
       );
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    throw new ConfigError(shown(error.message.replace(/^error: /, "").replaceAll(/\s+/g, " ")));
+    throw new ConfigError(truncate(error.message.replace(/^error: /, "").replaceAll(/\s+/g, " ")));
   }
   return { args: command.args, flags: command.opts() as F };
 }
 
-function shown(line: string): string {
+function truncate(line: string): string {
   return line.length > SHOWN_CHARACTERS_MAX ? `${line.slice(0, SHOWN_CHARACTERS_MAX)}...` : line;
 }

@@ -16,7 +16,7 @@ const SEPARATORS = /^[ \t\f\r]+/;
 const UNQUOTED = /^[^ \t\f\r]+/;
 
 /** Removes the white space around a line. Go's definition of it differs from JavaScript's in U+0085 and U+FEFF. */
-export function trimmed(line: string): string {
+export function trimWhitespace(line: string): string {
   let end = line.length;
   while (/\p{White_Space}/u.test(line.charAt(end - 1))) end -= 1;
   return line.slice(0, end).replace(/^\p{White_Space}+/u, "");
@@ -28,7 +28,7 @@ export function trimmed(line: string): string {
  */
 export function splitWords(line: string): readonly Word[] {
   const words: Word[] = [];
-  for (let rest = trimmed(line); rest !== "" && !isComment(rest, words); ) {
+  for (let rest = trimWhitespace(line); rest !== "" && !isComment(rest, words); ) {
     const next = firstWord(rest);
     words.push({ latin1: Buffer.from(next.bytes).toString("latin1"), isAmbiguous: next.isAmbiguous ?? false });
     if (UNQUOTED.test(next.rest) && !next.rest.startsWith("# "))

@@ -15,11 +15,11 @@ export function formatDuration(ms: number): string {
   if (nanoseconds >= 60e9) {
     const minutes = Math.floor(nanoseconds / 60e9);
     const hours = Math.floor(minutes / 60);
-    return `${hours > 0 ? `${hours}h` : ""}${minutes % 60}m${trimmed((nanoseconds % 60e9) / 1e9, 9)}s`;
+    return `${hours > 0 ? `${hours}h` : ""}${minutes % 60}m${formatDecimal((nanoseconds % 60e9) / 1e9, 9)}s`;
   }
-  if (nanoseconds >= 1e9) return `${trimmed(nanoseconds / 1e9, 9)}s`;
-  if (nanoseconds >= 1e6) return `${trimmed(nanoseconds / 1e6, 6)}ms`;
-  if (nanoseconds >= 1e3) return `${trimmed(nanoseconds / 1e3, 3)}µs`;
+  if (nanoseconds >= 1e9) return `${formatDecimal(nanoseconds / 1e9, 9)}s`;
+  if (nanoseconds >= 1e6) return `${formatDecimal(nanoseconds / 1e6, 6)}ms`;
+  if (nanoseconds >= 1e3) return `${formatDecimal(nanoseconds / 1e3, 3)}µs`;
   return nanoseconds === 0 ? "0s" : `${nanoseconds}ns`;
 }
 
@@ -29,15 +29,15 @@ export function formatBytes(bytes: number): string {
   if (bytes < 10) return `${bytes} B`;
   const exponent = Math.min(units.length - 1, Math.floor(Math.log10(bytes) / 3 + 1e-12));
   const value = Math.floor((bytes / 1000 ** exponent) * 10 + 0.5) / 10;
-  return `${value < 10 && exponent > 0 ? value.toFixed(1) : halfToEven(value)} ${units[exponent]}`;
+  return `${value < 10 && exponent > 0 ? value.toFixed(1) : roundHalfToEven(value)} ${units[exponent]}`;
 }
 
-function trimmed(value: number, digits: number): string {
+function formatDecimal(value: number, digits: number): string {
   return value.toFixed(digits).replace(/\.?0+$/, "");
 }
 
 /** Go rounds 20.5 to 20 and 21.5 to 22. */
-function halfToEven(value: number): number {
+function roundHalfToEven(value: number): number {
   const below = Math.floor(value);
   return value - below === 0.5 && below % 2 === 0 ? below : Math.round(value);
 }

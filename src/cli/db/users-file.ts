@@ -27,7 +27,7 @@ export function readUsersFile(file: string, environment: NodeJS.ProcessEnv): Use
     const { entries, warnings } = readYamlFile(file);
     const [warning] = warnings;
     if (warning !== undefined) throw new YamlError(warning.line, warning.problem);
-    return declarationsIn(entries, environment);
+    return parseDeclarations(entries, environment);
   } catch (error) {
     if (error instanceof YamlError) throw new ConfigError(`${file}, line ${error.line}: ${error.message}`);
     throw error instanceof InputError ? new ConfigError(`cannot read ${file}: ${error.message}`) : error;
@@ -38,7 +38,7 @@ export function isSameRange(one: Permission, other: Permission): boolean {
   return Buffer.compare(one.key, other.key) === 0 && Buffer.compare(one.rangeEnd, other.rangeEnd) === 0;
 }
 
-function declarationsIn(entries: readonly YamlEntry[], environment: NodeJS.ProcessEnv): UsersFile {
+function parseDeclarations(entries: readonly YamlEntry[], environment: NodeJS.ProcessEnv): UsersFile {
   const sections = requireFields(
     entries.filter((entry) => !isTemplate(entry)),
     "top level",
@@ -47,10 +47,10 @@ function declarationsIn(entries: readonly YamlEntry[], environment: NodeJS.Proce
   const roles = new Map(
     requireMapping(sections.get("roles"), "roles").map((role) => [role.key, parsePermissions(role)]),
   );
-  const listed = requireMapping(sections.get("users"), "users");
-  const users = new Map(listed.map((user) => [user.key, parseUser(user, roles, environment)]));
+  const userEntries = requireMapping(sections.get("users"), "users");
+  const users = new Map(userEntries.map((user) => [user.key, parseUser(user, roles, environment)]));
   if (users.get("root")?.roles.includes("root")) return { users, roles };
-  const line = (listed.find(({ key }) => key === "root") ?? sections.get("users"))?.line ?? 1;
+  const line = (userEntries.find(({ key }) => key === "root") ?? sections.get("users"))?.line ?? 1;
   throw new YamlError(line, "authentication needs the user root with the role root");
 }
 
@@ -61,19 +61,19 @@ function isTemplate({ key, hasAnchor }: YamlEntry): boolean {
 
 function parseUser(
   { key: user, value }: YamlEntry,
-  known: UsersFile["roles"],
+  declaredRoles: UsersFile["roles"],
   environment: NodeJS.ProcessEnv,
 ): DeclaredUser {
-  const place = `users.${user}`;
-  const fields = requireFields(requireMapping(value, place), place, ["passwordEnv", "roles"]);
-  const roles = requireList(fields.get("roles"), `${place}.roles`).map((item) => {
+  const fieldPath = `users.${user}`;
+  const fields = requireFields(requireMapping(value, fieldPath), fieldPath, ["passwordEnv", "roles"]);
+  const roles = requireList(fields.get("roles"), `${fieldPath}.roles`).map((item) => {
     const role = requireText(item, `a role of ${user}`);
-    if (role === "root" || known.has(role)) return role;
+    if (role === "root" || declaredRoles.has(role)) return role;
     throw new YamlError(item.line, `user ${user} has the role ${role}, which is missing from roles`);
   });
   const passwordEnv = fields.get("passwordEnv");
   if (passwordEnv === undefined) return { password: undefined, roles };
-  const variable = requireText(passwordEnv, `${place}.passwordEnv`);
+  const variable = requireText(passwordEnv, `${fieldPath}.passwordEnv`);
   const password = ownValue(environment, variable);
   if (!password) throw new YamlError(passwordEnv.line, `the password of ${user} is missing: set ${variable}`);
   return { password, roles };
@@ -94,42 +94,48 @@ function parsePermissions({ key: role, value }: YamlEntry): readonly Permission[
   });
 }
 
-function parsePermission(node: YamlNode, place: string): Permission {
-  const fields = requireFields(requireMapping(node, `a permission of ${place}`), place, ["type", "key", "prefix"]);
-  const given = fields.get("type");
+function parsePermission(node: YamlNode, fieldPath: string): Permission {
+  const fields = requireFields(requireMapping(node, `a permission of ${fieldPath}`), fieldPath, [
+    "type",
+    "key",
+    "prefix",
+  ]);
+  const typeNode = fields.get("type");
   const key = fields.get("key");
   const prefix = fields.get("prefix");
-  const type = given && PERMISSION_TYPES.find((known) => known === requireText(given, `${place}: type`));
+  const type = typeNode && PERMISSION_TYPES.find((known) => known === requireText(typeNode, `${fieldPath}: type`));
   if (type === undefined)
-    throw new YamlError((given ?? node).line, `${place}: type must be one of ${PERMISSION_TYPES.join(", ")}`);
-  if (key !== undefined && prefix === undefined) return { type, ...keyRange(requireText(key, `${place}: key`), {}) };
-  if (key !== undefined || prefix === undefined) throw new YamlError(node.line, `${place}: needs either key or prefix`);
+    throw new YamlError((typeNode ?? node).line, `${fieldPath}: type must be one of ${PERMISSION_TYPES.join(", ")}`);
+  if (key !== undefined && prefix === undefined)
+    return { type, ...keyRange(requireText(key, `${fieldPath}: key`), {}) };
+  if (key !== undefined || prefix === undefined)
+    throw new YamlError(node.line, `${fieldPath}: needs either key or prefix`);
   // Only a quoted "" means all keys. YAML also parses `prefix: #urgent/` and `prefix: &urgent/` as empty.
   const isAll = prefix.type === "scalar" && prefix.isQuoted && prefix.written === "" && prefix.tag === undefined;
-  return { type, ...keyRange(isAll ? "" : requireText(prefix, `${place}: prefix`), { prefix: true }) };
+  return { type, ...keyRange(isAll ? "" : requireText(prefix, `${fieldPath}: prefix`), { prefix: true }) };
 }
 
 function requireFields(
   entries: readonly YamlEntry[],
-  place: string,
+  fieldPath: string,
   known: readonly string[],
 ): ReadonlyMap<string, YamlNode> {
   const unknown = entries.find(({ key }) => !known.includes(key));
   if (unknown === undefined) return new Map(entries.map(({ key, value }) => [key, value]));
-  throw new YamlError(unknown.line, `${place}: Unrecognized key: "${unknown.key}"; allowed: ${known.join(", ")}`);
+  throw new YamlError(unknown.line, `${fieldPath}: Unrecognized key: "${unknown.key}"; allowed: ${known.join(", ")}`);
 }
 
-function requireMapping(node: YamlNode | undefined, place: string): readonly YamlEntry[] {
+function requireMapping(node: YamlNode | undefined, fieldPath: string): readonly YamlEntry[] {
   if (node === undefined || isEmpty(node)) return [];
-  if (node.type !== "mapping") throw new YamlError(node.line, `${place} must be a mapping, with "name: value"`);
+  if (node.type !== "mapping") throw new YamlError(node.line, `${fieldPath} must be a mapping, with "name: value"`);
   const unnamed = node.entries.find(({ key }) => key === "");
-  if (unnamed !== undefined) throw new YamlError(unnamed.line, `${place}: a name is empty`);
+  if (unnamed !== undefined) throw new YamlError(unnamed.line, `${fieldPath}: a name is empty`);
   return node.entries;
 }
 
-function requireList(node: YamlNode | undefined, place: string): readonly YamlNode[] {
+function requireList(node: YamlNode | undefined, fieldPath: string): readonly YamlNode[] {
   if (node === undefined || isEmpty(node)) return [];
-  if (node.type !== "sequence") throw new YamlError(node.line, `${place} must be a list, such as [a, b]`);
+  if (node.type !== "sequence") throw new YamlError(node.line, `${fieldPath} must be a list, such as [a, b]`);
   return node.items;
 }
 
@@ -137,10 +143,11 @@ function isEmpty(node: YamlNode): boolean {
   return node.type === "scalar" ? node.value === null : node.type === "sequence" && node.items.length === 0;
 }
 
-function requireText(node: YamlNode, place: string): string {
-  const refusal = (problem: string) => new YamlError(node.line, `${place} ${problem}; write its text in quotes`);
-  if (node.type !== "scalar") throw refusal(`is a ${node.type}`);
-  if (node.tag !== undefined) throw refusal(`has the tag ${node.tag}`);
-  if (node.value === null || node.written === "") throw refusal("has no value");
+function requireText(node: YamlNode, fieldPath: string): string {
+  const notTextError = (problem: string) =>
+    new YamlError(node.line, `${fieldPath} ${problem}; write its text in quotes`);
+  if (node.type !== "scalar") throw notTextError(`is a ${node.type}`);
+  if (node.tag !== undefined) throw notTextError(`has the tag ${node.tag}`);
+  if (node.value === null || node.written === "") throw notTextError("has no value");
   return node.written;
 }

@@ -38,9 +38,9 @@ export function misspeltVariables(environment: NodeJS.ProcessEnv): readonly stri
   return Object.keys(environment).flatMap((name) => {
     if (!/^(ETCDCTL|KEELSON)_/.test(name) || KNOWN.includes(name) || !environment[name]) return [];
     const renamed = FORMER_NAMES.get(name);
-    const meant = renamed === undefined ? closest(name) : [renamed];
-    if (meant.length === 0 || meant.some((known) => environment[known])) return [];
-    return [`ignoring the environment variable ${name}${didYouMean(meant)}`];
+    const suggestions = renamed === undefined ? similarVariables(name) : [renamed];
+    if (suggestions.length === 0 || suggestions.some((known) => environment[known])) return [];
+    return [`ignoring the environment variable ${name}${didYouMean(suggestions)}`];
   });
 }
 
@@ -48,7 +48,7 @@ export function misspeltVariables(environment: NodeJS.ProcessEnv): readonly stri
  * Returns the known variables that `name` may have been meant as. Users who know KEELSON_ENDPOINTS may try
  * KEELSON_USER, so suggest ETCDCTL_USER.
  */
-function closest(name: string): readonly string[] {
+function similarVariables(name: string): readonly string[] {
   const similar = similarNames(name, KNOWN);
   return similar.length > 0 ? similar : KNOWN.filter((known) => known === name.replace(/^KEELSON/, "ETCDCTL"));
 }

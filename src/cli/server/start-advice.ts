@@ -20,7 +20,7 @@ export interface AddedMember {
 /** Instructions for starting a member that was added to a running cluster. */
 export function joinAdvice({ name, peerUrls, initialCluster }: AddedMember, program = "keelson"): string {
   const hasTls = peerUrls.some((url) => url.startsWith("https:"));
-  return advice(
+  return formatAdvice(
     `Start the member on its machine. Adjust the data directory, which must be empty, and the client URLs${hasTls ? ", and add the TLS flags" : ""}:`,
     [
       ["--name", name, "--data-dir", `${name}.etcd`, "--initial-cluster-state", "existing"],
@@ -38,14 +38,14 @@ export function restoreAdvice(config: ServerConfig, flags: readonly string[], pr
   const clientUrls = [...listenClientUrls.map(({ url }) => url), ...advertiseClientUrls];
   if (unreachableUrls(listenPeerUrls, peerUrls).length === 0) return "";
   const lacksClientUrls = clientUrls.every((url) => url === DEFAULT_CLIENT_URL);
-  return advice(
+  return formatAdvice(
     `To start the member, add the addresses to listen on.${lacksClientUrls ? " Adjust the client URLs:" : ""}`,
     [flags, peerListenFlags(peerUrls), lacksClientUrls ? clientFlags(peerUrls) : []],
     program,
   );
 }
 
-function advice(introduction: string, lines: readonly Line[], program: string): string {
+function formatAdvice(introduction: string, lines: readonly Line[], program: string): string {
   const flags = lines.filter((words) => words.length > 0).map((words) => printable(shellWords(words)));
   return `\n${introduction}\n\n  ${program} serve ${flags.join(" \\\n    ")}\n`;
 }

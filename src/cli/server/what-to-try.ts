@@ -5,7 +5,7 @@ import { type ClusterPlan, certificateFiles, urlAt } from "../../server/dev/inde
 import { programName } from "../package.ts";
 
 /** Returns the web UI's URL and example commands, using this cluster's ports and process IDs. */
-export function whatToTry(plan: ClusterPlan, pids: readonly (number | undefined)[]): string {
+export function gettingStartedText(plan: ClusterPlan, pids: readonly (number | undefined)[]): string {
   const { members, hasTls } = plan;
   // Suggest killing the last member, because the first member serves the web UI and is the CLI's default endpoint.
   const victim = members.length - 1;
@@ -13,10 +13,10 @@ export function whatToTry(plan: ClusterPlan, pids: readonly (number | undefined)
   const endpoints = members.map(({ clientPort }) => `${scheme}127.0.0.1:${clientPort}`).join(",");
   const keelson = programName();
   const table = members.map(
-    ({ name, clientPort }, at) => `  ${name}  ${urlAt(plan, clientPort).padEnd(23)}  process ${pids[at] ?? "?"}`,
+    ({ name, clientPort }, index) => `  ${name}  ${urlAt(plan, clientPort).padEnd(23)}  process ${pids[index] ?? "?"}`,
   );
   return `  See the cluster:  ${pageUrl(plan)}
-${hasTls ? browserCertificate(plan) : ""}
+${hasTls ? browserCertificateHelp(plan) : ""}
 ${table.join("\n")}
 
 Try in another terminal. With all three endpoints, commands work while any one member is down:
@@ -36,7 +36,7 @@ function pageUrl(plan: ClusterPlan): string {
 }
 
 /** Explains how to give a browser the required client certificate. Browsers import only PKCS #12. */
-function browserCertificate({ directory }: ClusterPlan): string {
+function browserCertificateHelp({ directory }: ClusterPlan): string {
   const { caFile, certFile, keyFile } = certificateFiles(directory);
   const command = ["openssl", "pkcs12", "-export", "-passout", "pass:", "-in", certFile, "-inkey", keyFile];
   return `  The browser must first trust ${shellWords([caFile])} and import root.p12 (empty password):

@@ -28,27 +28,30 @@ export interface ServedSite {
   close(): Promise<void>;
 }
 
-const BYTES = "application/octet-stream";
+const OCTET_STREAM = "application/octet-stream";
 
 /**
  * The resource that lists the files if there are several. Putting their paths in the URL would make it too long to
  * print, and with a few hundred files too long to request.
  */
-const LIST = "files.json";
+const FILE_LIST_PATH = "files.json";
 
 /** Serves the site until it is closed. */
 export async function serveSite({ page, files = [], fragment, port = 0 }: SiteOptions): Promise<ServedSite> {
   await requireBuilt(page);
-  const places = new Map(files.map((file, number) => [`files/${number}/${displayName(file)}`, file]));
+  const filesByUrlPath = new Map(files.map((file, number) => [`files/${number}/${displayName(file)}`, file]));
   const contentOf = async (name: string): Promise<SiteFile | undefined> => {
-    if (name === LIST) return { type: "application/json", body: Buffer.from(JSON.stringify([...places.keys()])) };
-    const file = places.get(name);
-    return typeof file === "object" ? { type: BYTES, body: file.content } : await readSiteFile(name || "index.html");
+    if (name === FILE_LIST_PATH)
+      return { type: "application/json", body: Buffer.from(JSON.stringify([...filesByUrlPath.keys()])) };
+    const file = filesByUrlPath.get(name);
+    return typeof file === "object"
+      ? { type: OCTET_STREAM, body: file.content }
+      : await readSiteFile(name || "index.html");
   };
   const server = createServer((request, response) => {
     const name = requestedFile(request);
     if (typeof name === "number") return refuse(response, name);
-    const file = places.get(name);
+    const file = filesByUrlPath.get(name);
     if (typeof file === "string") return streamFile(response, file);
     contentOf(name).then(
       (content) => (content === undefined ? refuse(response, 404) : sendSiteFile(request, response, content)),
@@ -58,10 +61,10 @@ export async function serveSite({ page, files = [], fragment, port = 0 }: SiteOp
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject).listen(port, "127.0.0.1", resolve);
   });
-  const { port: taken } = server.address() as AddressInfo;
-  const url = new URL(page, `http://127.0.0.1:${taken}/`);
-  if (places.size > 1) url.searchParams.set("list", LIST);
-  else for (const place of places.keys()) url.searchParams.append("file", place);
+  const { port: boundPort } = server.address() as AddressInfo;
+  const url = new URL(page, `http://127.0.0.1:${boundPort}/`);
+  if (filesByUrlPath.size > 1) url.searchParams.set("list", FILE_LIST_PATH);
+  else for (const urlPath of filesByUrlPath.keys()) url.searchParams.append("file", urlPath);
   if (fragment !== undefined) url.hash = fragment;
   return {
     url: url.href,
@@ -104,7 +107,7 @@ function streamFile(response: ServerResponse, file: string): void {
   } catch {
     return refuse(response, 404);
   }
-  response.writeHead(200, siteHeaders(BYTES, size));
+  response.writeHead(200, siteHeaders(OCTET_STREAM, size));
   if (size === 0) {
     response.end();
     return;

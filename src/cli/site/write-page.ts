@@ -22,13 +22,13 @@ export interface PageToWrite {
 
 /** Returns the size of the page in bytes. Throws ConfigError when the file can't be written. */
 export async function writePage({ name, kind, content, file, flag }: PageToWrite): Promise<number> {
-  const isPacked = content[0] === 0x1f && content[1] === 0x8b;
-  const gzipped = isPacked ? content : gzipSync(content);
+  const isGzipped = content[0] === 0x1f && content[1] === 0x8b;
+  const gzipped = isGzipped ? content : gzipSync(content);
   if (gzipped.length > GZIPPED_BYTES_MAX)
     throw new ConfigError(`${name}: larger than ${GZIPPED_BYTES_MAX} bytes when gzipped, the limit for an HTML file`);
-  const packed = Buffer.from(gzipped).toString("base64");
+  const base64 = Buffer.from(gzipped).toString("base64");
   const script = (await requireBuilt("trace.js")).body.toString();
-  const page = Buffer.from(savedPage({ name, kind, content: packed, script }));
+  const page = Buffer.from(savedPage({ name, kind, content: base64, script }));
   try {
     writeFileSync(file, page);
   } catch (error) {

@@ -4,7 +4,7 @@ import {
   type ClientStream,
   GrpcMessageReader,
   type HeaderField,
-  prefixOf,
+  messagePrefixOf,
   type ResponseListener,
   type StreamEnd,
 } from "../../protocol/http2/index.ts";
@@ -83,7 +83,7 @@ export class CallStream<Request, Response> extends Duplex implements ResponseLis
   override _write(request: Request, _encoding: string, written: () => void): void {
     const message = this.#codec.encode(request);
     this.#written = written;
-    this.#stream.sendData(prefixOf(message));
+    this.#stream.sendData(messagePrefixOf(message));
     this.#stream.sendData(message);
   }
 

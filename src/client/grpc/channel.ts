@@ -3,7 +3,12 @@
 
 import type { Duplex } from "node:stream";
 import { assert, TransientMap } from "../../base/index.ts";
-import { ClientConnection, type ClientStream, prefixOf, type ResponseListener } from "../../protocol/http2/index.ts";
+import {
+  ClientConnection,
+  type ClientStream,
+  messagePrefixOf,
+  type ResponseListener,
+} from "../../protocol/http2/index.ts";
 import { clearTimeout, performance, RealDate, setImmediate, setTimeout } from "../real-time.ts";
 import { NOT_HTTP2 } from "../tls/connection-problem.ts";
 import { type Background, TIMER_MS_MAX } from "../within.ts";
@@ -172,7 +177,7 @@ export class Channel {
     { isMovable, finished }: { readonly isMovable: boolean; readonly finished: (outcome: CallOutcome) => void },
   ): ClientStream {
     const stream = this.#open(headers, new UnaryCall(finished), isMovable ? "movable call" : "call");
-    stream.sendData(prefixOf(message));
+    stream.sendData(messagePrefixOf(message));
     stream.sendData(message);
     stream.end();
     return stream;

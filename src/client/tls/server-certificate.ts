@@ -2,13 +2,13 @@
 import type { TLSSocket } from "node:tls";
 import {
   type Certificate,
+  describeHostMismatch,
   hostListOf,
   matchesHost,
-  opensslErrorOn,
-  type Presented,
-  presentedOn,
+  opensslErrorOf,
+  type PeerCertificates,
+  readPeerCertificates,
   verify,
-  wrongHost,
 } from "../../platform/pki/index.ts";
 import { RealDate } from "../real-time.ts";
 
@@ -40,14 +40,14 @@ const PROBLEM_BY_OPENSSL_ERROR: Readonly<Record<string, string>> = {
  */
 export function serverProblem(socket: TLSSocket, { serverName, trusted }: ExpectedServer): string | undefined {
   try {
-    const presented = presentedOn(socket, opensslErrorOn(socket));
+    const presented = readPeerCertificates(socket, opensslErrorOf(socket));
     return chainProblem(presented, trusted) ?? nameProblem(presented.certificates[0], serverName);
   } catch {
     return "can't be read";
   }
 }
 
-function chainProblem(presented: Presented, trusted: ExpectedServer["trusted"]): string | undefined {
+function chainProblem(presented: PeerCertificates, trusted: ExpectedServer["trusted"]): string | undefined {
   const { opensslError } = presented;
   if (trusted === undefined) {
     if (opensslError === undefined) return undefined;
@@ -62,5 +62,5 @@ function nameProblem(leaf: Certificate, serverName: string): string | undefined 
   if (matchesHost(leaf, serverName)) return undefined;
   const lacksHostName = hostListOf(leaf).length === 0;
   const remedy = lacksHostName ? "reissue it with one" : "connect to one of its names, or set tls.serverName";
-  return `${wrongHost(leaf, serverName)}; ${remedy}`;
+  return `${describeHostMismatch(leaf, serverName)}; ${remedy}`;
 }

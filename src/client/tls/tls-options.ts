@@ -8,13 +8,13 @@ import {
   type Certificate,
   CertificateError,
   certificatesIn,
+  describeWeakCertificate,
   keyPairProblem,
   type PemText,
   parseCertificate,
   pemOf,
   privateKeyIn,
   serverCasIn,
-  weaknessIn,
 } from "../../platform/pki/index.ts";
 
 /**
@@ -91,7 +91,7 @@ export function materialOf({ ca, cert, key }: TlsOptions): TlsMaterial {
     });
     return { secureContext, trusted, warnings };
   } catch (error) {
-    const problem = weaknessIn(error) ?? `cannot be used: ${messageOf(error)}`;
+    const problem = describeWeakCertificate(error) ?? `cannot be used: ${messageOf(error)}`;
     throw new TlsOptionsError("cert", `${describeSource(cert)} ${problem}`, error);
   }
 }

@@ -15,9 +15,9 @@ import { sampleOf } from "./sample.ts";
 
 /** Returns the function that runs one config with one seed, on Keelson's own replica. */
 export function prepareCourseJob({ configs, twice }: CourseJob<CourseConfig>): RunTask {
-  return ({ config: place, seed }) => {
-    const config = configs[place]?.config;
-    if (config === undefined) throw new RangeError(`the job has no config ${place}`);
+  return ({ config: configIndex, seed }) => {
+    const config = configs[configIndex]?.config;
+    if (config === undefined) throw new RangeError(`the job has no config ${configIndex}`);
     if (!twice) return courseReport(runOwnReplica(config, { seed }), "");
     const [first, second] = [hashedRun(config, seed), hashedRun(config, seed)];
     return first.failure === undefined ? compareExecutions(first, second) : first;

@@ -7,7 +7,7 @@ export class MemoryDisk {
 
   /** The replica's options for restoring from this disk and persisting to it. */
   replicaOptions(): Required<Pick<CourseReplicaOptions, "restored" | "persist">> {
-    return { restored: this.#state, persist: (news) => this.#save(news) };
+    return { restored: this.#state, persist: (changes) => this.#save(changes) };
   }
 
   #save({ entries: added = [], ...rest }: DurableState): void {

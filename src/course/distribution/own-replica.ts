@@ -11,12 +11,12 @@ export function runOwnReplica(
   config: CourseConfig,
   { seed, observe }: { readonly seed: string; readonly observe?: (event: TraceEvent) => void },
 ): RunResult {
-  const makeReplica = ownReplicas();
+  const makeReplica = createReplicaFactory();
   return runVirtually({ config, seed, tickMs: courseSettings.raft.tickMs, makeReplica, ...(observe && { observe }) });
 }
 
 /** Returns a replica factory for one run. A restarted replica keeps its disk, like a real state directory. */
-function ownReplicas(): VirtualReplicaFactory {
+function createReplicaFactory(): VirtualReplicaFactory {
   const disks = new Map<string, MemoryDisk>();
   return ({ id, others, seed, now }) => {
     const disk = disks.get(id) ?? new MemoryDisk();

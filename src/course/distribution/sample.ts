@@ -3,10 +3,10 @@
 import type { Measure, RunSample } from "../../lab/campaign/index.ts";
 import { failureReason } from "../report/summary.ts";
 import type { Metric, RunResult, Score } from "../runner/result/result.ts";
-import { failuresOf } from "../runner/result/scoring.ts";
+import { countFailures } from "../runner/result/scoring.ts";
 
 /** The display name of each graded metric. `median_latency` is in seconds in configs, and in ms here. */
-const GRADED: Readonly<Record<Metric, Measure>> = {
+const METRIC_LABELS: Readonly<Record<Metric, Measure>> = {
   total_msgs: "messages",
   failures: "failures",
   duplicates: "duplicates",
@@ -25,11 +25,11 @@ export function sampleOf(run: RunResult): RunSample {
     ...(run.passed ? {} : { reason: failureReason(run) }),
     values: {
       messages: statistics.totalMessages,
-      failures: failuresOf(statistics),
+      failures: countFailures(statistics),
       duplicates: statistics.duplicates,
       ...(hop !== undefined && { "hop median ms": hop }),
       ...(endToEnd !== undefined && { "end-to-end median ms": endToEnd }),
     },
-    tiers: Object.fromEntries(scores.map(({ metric, tier }: Score) => [GRADED[metric], tier])),
+    tiers: Object.fromEntries(scores.map(({ metric, tier }: Score) => [METRIC_LABELS[metric], tier])),
   };
 }

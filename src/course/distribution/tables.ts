@@ -5,7 +5,7 @@ import { type Paint, paintFor, type Style } from "../../platform/terminal/index.
 import { formatCount, formatMs, formatShare } from "../report/number-format.ts";
 
 /** The maximum number of failed runs to list. */
-const FAILED_SHOWN = 10;
+const LISTED_FAILURES_MAX = 10;
 
 const HEAD = ["", "min", "p10", "median", "p90", "max", "bonus", "full", "partial", "none", "worst"];
 
@@ -16,16 +16,16 @@ export function formatDistributions(
 ): string {
   const paint = paintFor({ colors });
   return distributions
-    .map((one) => {
-      const failed = one.failed
-        .slice(0, FAILED_SHOWN)
+    .map((distribution) => {
+      const failed = distribution.failed
+        .slice(0, LISTED_FAILURES_MAX)
         .flatMap(({ seed, reason }) => [
-          `${paint("bad", "failed")} ${one.config} seed ${seed}: ${reason}`,
-          `  again: ${replay(one.config, seed)}`,
+          `${paint("bad", "failed")} ${distribution.config} seed ${seed}: ${reason}`,
+          `  again: ${replay(distribution.config, seed)}`,
         ]);
-      const more = one.failed.length - FAILED_SHOWN;
+      const more = distribution.failed.length - LISTED_FAILURES_MAX;
       const rest = more > 0 ? [`${more} more failed; use --json to list them all`] : [];
-      return [heading(one, paint), measuresTable(one.measures, paint), ...failed, ...rest].join("\n");
+      return [heading(distribution, paint), measuresTable(distribution.measures, paint), ...failed, ...rest].join("\n");
     })
     .join("\n\n");
 }
@@ -39,16 +39,16 @@ function heading({ config, runs, passes, passRate, fullScores }: ConfigDistribut
 function measuresTable(measures: readonly MeasureDistribution[], paint: Paint): string {
   const aligned = HEAD.map((_, column) => (column === 0 ? ("left" as const) : ("right" as const)));
   const table = new Table({ head: HEAD, colAligns: aligned, style: { head: [], border: [], compact: true } });
-  for (const one of measures) {
-    const format = one.measure.endsWith(" ms") ? formatMs : formatCount;
-    const { tiers } = one;
+  for (const row of measures) {
+    const format = row.measure.endsWith(" ms") ? formatMs : formatCount;
+    const { tiers } = row;
     table.push([
-      one.measure,
-      ...[one.min, one.p10, one.median, one.p90, one.max].map(format),
+      row.measure,
+      ...[row.min, row.p10, row.median, row.p90, row.max].map(format),
       ...(["bonus", "full", "partial", "none"] as const).map((tier) =>
         tiers === undefined ? "" : paintCount(tiers[tier], tier === "none" ? "bad" : "strong", paint),
       ),
-      `seed ${one.worstSeed}`,
+      `seed ${row.worstSeed}`,
     ]);
   }
   return table.toString();

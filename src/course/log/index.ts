@@ -19,5 +19,5 @@ export {
   RunLogWriter,
   TRACE_FILE,
 } from "./run-log-writer.ts";
-export { type LogEvent, lineOf, logEventOf } from "./runner-events.ts";
+export { type LogEvent, logEventOf, toLogLine } from "./runner-events.ts";
 export { TraceFile } from "./trace-file.ts";

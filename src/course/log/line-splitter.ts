@@ -9,8 +9,8 @@ const STATE_LINE_PREFIX = '{"keelson"';
 
 /** Reassembles a stream's chunks into lines, in bounded memory. */
 export class LineSplitter {
-  #rest = "";
-  #leftOut = 0;
+  #partialLine = "";
+  #omittedCharacters = 0;
 
   /** Takes the next chunk. Returns the lines that it completes, without their newlines. */
   push(chunk: string): readonly string[] {
@@ -18,7 +18,7 @@ export class LineSplitter {
     const last = parts.pop() ?? "";
     const lines = parts.map((part) => {
       this.#append(part);
-      return this.#take();
+      return this.#takeLine();
     });
     this.#append(last);
     return lines;
@@ -26,22 +26,22 @@ export class LineSplitter {
 
   /** The text after the last newline; undefined if there is none. */
   end(): string | undefined {
-    return this.#rest === "" ? undefined : this.#take();
+    return this.#partialLine === "" ? undefined : this.#takeLine();
   }
 
   #append(text: string): void {
     const isStateLine =
-      this.#rest === "" ? text.startsWith(STATE_LINE_PREFIX) : this.#rest.startsWith(STATE_LINE_PREFIX);
-    const room = (isStateLine ? STATE_LINE_CHARACTERS_MAX : LINE_CHARACTERS_MAX) - this.#rest.length;
-    this.#rest += text.slice(0, room);
-    this.#leftOut += Math.max(0, text.length - room);
+      this.#partialLine === "" ? text.startsWith(STATE_LINE_PREFIX) : this.#partialLine.startsWith(STATE_LINE_PREFIX);
+    const remaining = (isStateLine ? STATE_LINE_CHARACTERS_MAX : LINE_CHARACTERS_MAX) - this.#partialLine.length;
+    this.#partialLine += text.slice(0, remaining);
+    this.#omittedCharacters += Math.max(0, text.length - remaining);
   }
 
-  #take(): string {
-    const line = this.#rest.endsWith("\r") ? this.#rest.slice(0, -1) : this.#rest;
-    const note = this.#leftOut === 0 ? "" : ` ... (${this.#leftOut} characters left out)`;
-    this.#rest = "";
-    this.#leftOut = 0;
+  #takeLine(): string {
+    const line = this.#partialLine.endsWith("\r") ? this.#partialLine.slice(0, -1) : this.#partialLine;
+    const note = this.#omittedCharacters === 0 ? "" : ` ... (${this.#omittedCharacters} characters left out)`;
+    this.#partialLine = "";
+    this.#omittedCharacters = 0;
     return line + note;
   }
 }

@@ -85,8 +85,8 @@ test("OutputLimiter enforces per-second and per-run limits, and counts dropped l
   const admitted = (limits: Partial<OutputLimits>): string => {
     const gate = new OutputLimiter({ ...loose, ...limits });
     const marks = [0, 10, 20, 999, 1000, 1001, 2000].map((at) => (gate.admits({ at, characters: 2 }) ? "+" : "-"));
-    assert.equal(gate.takeLeftOut(), marks.filter((mark) => mark === "-").length);
-    assert.equal(gate.takeLeftOut(), 0);
+    assert.equal(gate.takeDroppedCount(), marks.filter((mark) => mark === "-").length);
+    assert.equal(gate.takeDroppedCount(), 0);
     return marks.join("");
   };
   assert.equal(admitted({}), "+++++++");

@@ -22,7 +22,7 @@ export class OutputLimiter {
   #second = -1;
   #inSecond = { lines: 0, characters: 0 };
   readonly #inRun = { lines: 0, characters: 0 };
-  #leftOut = 0;
+  #droppedLines = 0;
 
   constructor(limits: OutputLimits) {
     this.#limits = limits;
@@ -36,21 +36,21 @@ export class OutputLimiter {
       this.#inSecond = { lines: 0, characters: 0 };
     }
     if (!this.#fits(characters)) {
-      this.#leftOut += 1;
+      this.#droppedLines += 1;
       return false;
     }
-    for (const passed of [this.#inSecond, this.#inRun]) {
-      passed.lines += 1;
-      passed.characters += characters;
+    for (const usage of [this.#inSecond, this.#inRun]) {
+      usage.lines += 1;
+      usage.characters += characters;
     }
     return true;
   }
 
   /** How many lines were left out since the last call. */
-  takeLeftOut(): number {
-    const leftOut = this.#leftOut;
-    this.#leftOut = 0;
-    return leftOut;
+  takeDroppedCount(): number {
+    const dropped = this.#droppedLines;
+    this.#droppedLines = 0;
+    return dropped;
   }
 
   #fits(characters: number): boolean {

@@ -6,7 +6,7 @@ import { messageOf } from "../../base/index.ts";
 import { LineSplitter } from "./line-splitter.ts";
 import { formatLogLine, LOG_HEADER, type LogLine, type LogRole, type LogSource } from "./log-line.ts";
 import { DEFAULT_OUTPUT_LIMITS, OutputLimiter, type OutputLimits } from "./output-limiter.ts";
-import { type LogEvent, lineOf } from "./runner-events.ts";
+import { type LogEvent, toLogLine } from "./runner-events.ts";
 
 /** The merged log's name in a run's directory. */
 export const LOG_FILE = "run.log";
@@ -90,18 +90,18 @@ export class RunLogWriter {
 
   /** Logs a chunk of a replica's output. */
   output({ replica, role, stream, text, at }: OutputChunk): void {
-    this.#attempt(() => {
+    this.#runUnlessFailed(() => {
       const log = this.#replicaLog(replica);
       log.role = role;
       for (const line of log[stream].push(text))
-        this.#keep(log, { at, replica, role, source: sourceOf(stream), text: line });
+        this.#logLine(log, { at, replica, role, source: sourceOf(stream), text: line });
     });
   }
 
   /** Logs the last lines of a replica that has exited, if they lack a final newline. */
   endOutput(replica: string, at: number): void {
     const log = this.#replicas.get(replica);
-    if (log !== undefined) this.#attempt(() => this.#keepUnfinished(log, at));
+    if (log !== undefined) this.#runUnlessFailed(() => this.#logPartialLines(log, at));
   }
 
   /** Logs a runner event. Skips a leader event if the leader has not changed. */
@@ -109,12 +109,12 @@ export class RunLogWriter {
     const { type, about } = event;
     if (type === "leader" && about?.replica === this.#lastLeader) return;
     if (type === "leader") this.#lastLeader = about?.replica;
-    this.#attempt(() => this.#write(lineOf(event)));
+    this.#runUnlessFailed(() => this.#write(toLogLine(event)));
   }
 
   /** Writes all buffered lines to the files. */
   flush(): void {
-    this.#attempt(() => {
+    this.#runUnlessFailed(() => {
       for (const log of this.#replicas.values()) log.file.flush();
       this.#merged.flush();
     });
@@ -123,38 +123,38 @@ export class RunLogWriter {
   /** Flushes the remaining output, including incomplete lines, and closes the files. Do not write afterwards. */
   close(): void {
     clearInterval(this.#timer);
-    this.#attempt(() => {
+    this.#runUnlessFailed(() => {
       for (const log of this.#replicas.values()) {
-        this.#keepUnfinished(log, this.#lastAt);
-        this.#reportLeftOut(log);
+        this.#logPartialLines(log, this.#lastAt);
+        this.#reportDroppedLines(log);
       }
     });
     this.flush();
     for (const file of [this.#merged, ...[...this.#replicas.values()].map((log) => log.file)]) file.close();
   }
 
-  #keep(log: ReplicaLog, line: LogLine): void {
+  #logLine(log: ReplicaLog, line: LogLine): void {
     const stream = line.source === "err" ? "stderr" : "stdout";
     if (this.#divert({ replica: log.replica, stream, text: line.text, at: line.at })) return;
     this.#lastAt = Math.max(this.#lastAt, line.at);
     if (!log.limiter.admits({ at: line.at, characters: line.text.length })) return;
-    this.#reportLeftOut(log);
+    this.#reportDroppedLines(log);
     log.file.append(line.text);
     this.#write(line);
   }
 
-  #keepUnfinished(log: ReplicaLog, at: number): void {
+  #logPartialLines(log: ReplicaLog, at: number): void {
     for (const stream of ["stdout", "stderr"] as const) {
       const text = log[stream].end();
       if (text === undefined) continue;
-      this.#keep(log, { at, replica: log.replica, role: log.role, source: sourceOf(stream), text });
+      this.#logLine(log, { at, replica: log.replica, role: log.role, source: sourceOf(stream), text });
     }
   }
 
-  #reportLeftOut(log: ReplicaLog): void {
-    const leftOut = log.limiter.takeLeftOut();
-    if (leftOut === 0) return;
-    const text = `flood ${leftOut} lines left out`;
+  #reportDroppedLines(log: ReplicaLog): void {
+    const dropped = log.limiter.takeDroppedCount();
+    if (dropped === 0) return;
+    const text = `flood ${dropped} lines left out`;
     log.file.append(`(${text})`);
     this.#write({ at: this.#lastAt, replica: log.replica, role: log.role, source: "run", text });
   }
@@ -180,7 +180,7 @@ export class RunLogWriter {
     return log;
   }
 
-  #attempt(action: () => void): void {
+  #runUnlessFailed(action: () => void): void {
     if (this.#failure !== undefined) return;
     try {
       action();

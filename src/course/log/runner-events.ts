@@ -68,7 +68,7 @@ export function logEventOf(event: TraceEvent): LogEvent | undefined {
 }
 
 /** Converts an entry to a log line whose text is the event type followed by the details. */
-export function lineOf({ at, type, text, about }: LogEvent): LogLine {
+export function toLogLine({ at, type, text, about }: LogEvent): LogLine {
   return {
     at,
     replica: about?.replica,

@@ -23,7 +23,7 @@ export class TraceFile {
   readonly #descriptor: number;
   readonly #gzipped: boolean;
   readonly #writer: TraceWriter;
-  readonly #places: KeyframePlace[] = [];
+  readonly #keyframeOffsets: KeyframePlace[] = [];
   #pending: string[] = [];
   #pendingCharacters = 0;
   /** Bytes in the file. */
@@ -36,7 +36,7 @@ export class TraceFile {
     this.#path = file;
     this.#descriptor = openSync(file, "w");
     this.#gzipped = file.endsWith(".gz");
-    this.#writer = new TraceWriter((line, keyframe) => this.#take(line, keyframe), options);
+    this.#writer = new TraceWriter((line, keyframe) => this.#appendLine(line, keyframe), options);
   }
 
   /** The error that stopped writing, if any. */
@@ -58,16 +58,16 @@ export class TraceFile {
   close(): void {
     this.#flush();
     const { lastAt: at, eventCount: events } = this.#writer;
-    const index: TraceIndex = { type: "index", at, events, keyframes: this.#places };
-    this.#take(JSON.stringify(index), undefined);
+    const index: TraceIndex = { type: "index", at, events, keyframes: this.#keyframeOffsets };
+    this.#appendLine(JSON.stringify(index), undefined);
     this.#flush();
     closeSync(this.#descriptor);
   }
 
-  #take(line: string, keyframe: Keyframe | undefined): void {
+  #appendLine(line: string, keyframe: Keyframe | undefined): void {
     if (keyframe !== undefined) {
       this.#flush();
-      this.#places.push({ at: keyframe.at, events: keyframe.events, offset: this.#written });
+      this.#keyframeOffsets.push({ at: keyframe.at, events: keyframe.events, offset: this.#written });
     }
     this.#pending.push(line);
     this.#pendingCharacters += line.length;

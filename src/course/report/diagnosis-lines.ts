@@ -5,15 +5,15 @@ import { escapeControls } from "../log/index.ts";
 import type { RunResult } from "../runner/result/result.ts";
 
 /** The diagnosis fields of a run result. */
-export type Diagnosed = Pick<RunResult, "passed" | "busyMachine" | "failures" | "causes">;
+export type RunDiagnosis = Pick<RunResult, "passed" | "busyMachine" | "failures" | "causes">;
 
 /** Returns the warning about an overloaded machine, if any. Reports show it before the rest of the diagnosis. */
-export function busyLines({ busyMachine }: Pick<Diagnosed, "busyMachine">, indent = ""): readonly string[] {
-  return busyMachine === undefined ? [] : [hanging(indent, busyMachine.text)];
+export function loadWarningLines({ busyMachine }: Pick<RunDiagnosis, "busyMachine">, indent = ""): readonly string[] {
+  return busyMachine === undefined ? [] : [hangingIndent(indent, busyMachine.text)];
 }
 
 /** Returns a single overloaded-machine warning for several runs. */
-export function busyRunsLines(runs: readonly Diagnosed[]): readonly string[] {
+export function loadSummaryLines(runs: readonly RunDiagnosis[]): readonly string[] {
   const busy = runs.filter(({ busyMachine }) => busyMachine !== undefined).length;
   if (busy === 0) return [];
   return [
@@ -26,24 +26,24 @@ export function busyRunsLines(runs: readonly Diagnosed[]): readonly string[] {
  * Formats the diagnosis for a terminal: the load warning, the failures, the numbered causes, and a command that shows
  * the first cause.
  */
-export function diagnosisLines(run: Diagnosed, paint: Paint): readonly string[] {
+export function diagnosisLines(run: RunDiagnosis, paint: Paint): readonly string[] {
   const { passed, failures = [], causes = [] } = run;
   const command = causes[0]?.command;
   return [
-    ...busyLines(run).map((line) => paint("fair", line)),
+    ...loadWarningLines(run).map((line) => paint("fair", line)),
     ...(failures.length === 0 ? [] : [paint("strong", "what failed:")]),
-    ...failures.map((failure) => hanging("- ", failure)),
+    ...failures.map((failure) => hangingIndent("- ", failure)),
     ...(causes.length === 0 ? [] : [paint("strong", passed ? "to improve:" : "why:")]),
-    ...causes.map((cause, index) => hanging(`${index + 1}. `, textWithStderr(cause))),
+    ...causes.map((cause, index) => hangingIndent(`${index + 1}. `, textWithStderr(cause))),
     ...(command === undefined ? [] : [`see: ${command}`]),
   ];
 }
 
 /** Formats the diagnosis for a report file. Failures are prefixed with "- " and causes with "why: ". */
-export function labelledLines({ failures = [], causes = [] }: Diagnosed, indent = ""): readonly string[] {
+export function labelledLines({ failures = [], causes = [] }: RunDiagnosis, indent = ""): readonly string[] {
   return [
-    ...failures.map((failure) => hanging(`${indent}- `, failure)),
-    ...causes.map(({ text }) => hanging(`${indent}why: `, text)),
+    ...failures.map((failure) => hangingIndent(`${indent}- `, failure)),
+    ...causes.map(({ text }) => hangingIndent(`${indent}why: `, text)),
   ];
 }
 
@@ -51,7 +51,7 @@ export function labelledLines({ failures = [], causes = [] }: Diagnosed, indent 
  * Prefixes `text` with `label` and gives it a hanging indent. Escapes control characters, because parts of the text
  * come from replicas.
  */
-export function hanging(label: string, text: string): string {
+export function hangingIndent(label: string, text: string): string {
   return (
     label +
     text

@@ -1,7 +1,7 @@
 // The report for Gradescope's autograder: results.json.
 
 import type { Metric, ReportedRun, Tier } from "../runner/result/result.ts";
-import { busyLines, busyRunsLines, labelledLines } from "./diagnosis-lines.ts";
+import { labelledLines, loadSummaryLines, loadWarningLines } from "./diagnosis-lines.ts";
 import { formatMetric, METRIC_NAMES } from "./number-format.ts";
 import { failureReason } from "./summary.ts";
 
@@ -28,24 +28,24 @@ export function formatGradescope(results: readonly ReportedRun[]): string {
   const configs = [...new Set(results.map(({ config }) => config))];
   const passes = results.filter(({ passed }) => passed).length;
   return gradescopeDocument({
-    output: [...busyRunsLines(results), `${passes} of ${results.length} runs passed.`].join("\n"),
+    output: [...loadSummaryLines(results), `${passes} of ${results.length} runs passed.`].join("\n"),
     durationMs: results.reduce((sum, { durationMs }) => sum + durationMs, 0),
     tests: configs.flatMap((config) => configTests(results.filter((run) => run.config === config))),
   });
 }
 
 /** Serializes a complete results.json document. */
-export function gradescopeDocument(of: {
+export function gradescopeDocument(summary: {
   readonly output: string;
   readonly durationMs: number;
   readonly tests: readonly GradescopeTest[];
 }): string {
   const report = {
-    output: of.output,
-    execution_time: Math.round(of.durationMs / 1000),
+    output: summary.output,
+    execution_time: Math.round(summary.durationMs / 1000),
     visibility: "visible",
     stdout_visibility: "visible",
-    tests: of.tests,
+    tests: summary.tests,
   };
   return `${JSON.stringify(report, null, 2)}\n`;
 }
@@ -57,12 +57,12 @@ function configTests(runs: readonly ReportedRun[]): readonly GradescopeTest[] {
 
 function correctnessTest(runs: readonly ReportedRun[]): GradescopeTest {
   return gradescopeTest({
-    name: `${nameOf(runs)}: correctness`,
+    name: `${configName(runs)}: correctness`,
     points: runs.map(({ passed }) => (passed ? CORRECTNESS_POINTS : 0)),
     maximum: CORRECTNESS_POINTS,
     lines: runs.flatMap((run) => [
       `seed ${run.seed}: ${run.passed ? "passed" : `failed, ${failureReason(run)}`}`,
-      ...busyLines(run, "  "),
+      ...loadWarningLines(run, "  "),
       ...labelledLines(run, "  "),
     ]),
   });
@@ -71,7 +71,7 @@ function correctnessTest(runs: readonly ReportedRun[]): GradescopeTest {
 function metricTest(metric: Metric, runs: readonly ReportedRun[]): GradescopeTest {
   const scored = runs.map((run) => ({ run, score: run.scores.find((score) => score.metric === metric) }));
   return gradescopeTest({
-    name: `${nameOf(runs)}: ${METRIC_NAMES[metric]}`,
+    name: `${configName(runs)}: ${METRIC_NAMES[metric]}`,
     points: scored.map(({ run, score }) => (run.passed ? TIER_POINTS[score?.tier ?? "none"] : 0)),
     maximum: TIER_POINTS.full,
     lines: scored.map(({ run, score }) => {
@@ -82,24 +82,24 @@ function metricTest(metric: Metric, runs: readonly ReportedRun[]): GradescopeTes
 }
 
 /** A test whose score is the mean of its points. */
-export function gradescopeTest(of: {
+export function gradescopeTest(test: {
   readonly name: string;
   readonly points: readonly number[];
   readonly maximum: number;
   readonly lines: readonly string[];
 }): GradescopeTest {
-  const mean = of.points.reduce((sum, points) => sum + points, 0) / of.points.length;
+  const mean = test.points.reduce((sum, points) => sum + points, 0) / test.points.length;
   const score = Math.round(mean * 1000) / 1000;
   return {
-    name: of.name,
+    name: test.name,
     score,
-    max_score: of.maximum,
+    max_score: test.maximum,
     status: score > 0 ? "passed" : "failed",
-    output: of.lines.join("\n"),
+    output: test.lines.join("\n"),
     visibility: "visible",
   };
 }
 
-function nameOf(runs: readonly ReportedRun[]): string {
+function configName(runs: readonly ReportedRun[]): string {
   return runs[0]?.config ?? "";
 }

@@ -16,7 +16,7 @@ export {
   formatOriginalRun,
 } from "./original.ts";
 export { asCourseReport, mergeRuns, ShardRuns } from "./shard-report.ts";
-export { checklistLine, explanationLines, progressLine, tally, untestedLines } from "./step-text.ts";
+export { checklistLine, explanationLines, formatTotals, progressLine, untestedLines } from "./step-text.ts";
 export {
   type ConfigSummary,
   type FailedRun,

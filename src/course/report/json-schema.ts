@@ -26,12 +26,12 @@ const COUNTERS = [
 ];
 
 const count = z.int().min(0);
-const measured = z.number().optional();
-const latency = z.object({ count, mean: measured, median: measured, p99: measured, max: measured });
+const measurement = z.number().optional();
+const latency = z.object({ count, mean: measurement, median: measurement, p99: measurement, max: measurement });
 
 const score = z.object({
   metric: z.enum(METRICS),
-  value: measured,
+  value: measurement,
   thresholds: z.object({ bonus: z.number(), full: z.number(), partial: z.number() }),
   tier: z.enum(["bonus", "full", "partial", "none"]),
 });

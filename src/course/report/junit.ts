@@ -2,7 +2,7 @@
 // metric.
 
 import type { Check, ReportedRun, Score } from "../runner/result/result.ts";
-import { busyLines, labelledLines } from "./diagnosis-lines.ts";
+import { labelledLines, loadWarningLines } from "./diagnosis-lines.ts";
 import { formatMetric, formatThreshold, METRIC_NAMES } from "./number-format.ts";
 
 /**
@@ -39,7 +39,7 @@ function checkCase(run: ReportedRun, { name, passed, detail }: Check): string {
   const head = caseAttributes(run, name);
   if (passed) return `    <testcase${head}>${output(detail)}</testcase>`;
   const text = [
-    ...busyLines(run),
+    ...loadWarningLines(run),
     detail,
     ...labelledLines(run),
     ...(run.replay === undefined ? [] : [`again: ${run.replay}`]),
@@ -52,7 +52,7 @@ function scoreCase(run: ReportedRun, { metric, value, tier, thresholds }: Score)
   const bounds = [thresholds.bonus, thresholds.full, thresholds.partial].map((bound) => formatThreshold(metric, bound));
   const text = `${METRIC_NAMES[metric]} ${formatMetric(metric, value)}: ${tier} (bonus/full/partial below ${bounds.join("/")})`;
   const skipped = tier === "none" ? `<skipped${attributes({ message: text })}/>` : "";
-  return `    <testcase${caseAttributes(run, metric)}>${skipped}${output([...busyLines(run), text].join("\n"))}</testcase>`;
+  return `    <testcase${caseAttributes(run, metric)}>${skipped}${output([...loadWarningLines(run), text].join("\n"))}</testcase>`;
 }
 
 function caseAttributes(run: ReportedRun, name: string): string {

@@ -73,22 +73,22 @@ export function formatOriginalRow(run: RunResult, { config, colors }: TableOptio
   ].join("\n");
 }
 
-function statisticsLines({ statistics: of, operations }: RunResult): readonly string[] {
+function statisticsLines({ statistics: stats, operations }: RunResult): readonly string[] {
   const sent = (type: "get" | "put"): number =>
     operations.reduce((sum, operation) => sum + (operation.type === type ? operation.attempts : 0), 0);
-  const { mean, median } = of.hopLatency;
+  const { mean, median } = stats.hopLatency;
   return [
-    `Leaders: ${of.leaders.join(" ")}`,
-    `Replicas that died/were killed: ${of.died}/${of.killed}`,
-    `Total messages sent: ${of.totalMessages}`,
-    `Total messages dropped: ${of.droppedMessages}`,
-    `Total messages blocked by full sockets: ${of.blockedMessages}`,
+    `Leaders: ${stats.leaders.join(" ")}`,
+    `Replicas that died/were killed: ${stats.died}/${stats.killed}`,
+    `Total messages sent: ${stats.totalMessages}`,
+    `Total messages dropped: ${stats.droppedMessages}`,
+    `Total messages blocked by full sockets: ${stats.blockedMessages}`,
     `Total client get()/put() requests: ${sent("get")}/${sent("put")}`,
-    `Total duplicate responses: ${of.duplicates}`,
-    `Total unanswered get()/put() requests: ${of.unansweredGets}/${of.unansweredPuts}`,
-    `Total redirects: ${of.redirects + of.getFailures + of.putFailures}`,
-    `Total get()/put() failures: ${of.getFailures}/${of.putFailures}`,
-    `Total get() with incorrect response: ${of.incorrect}`,
+    `Total duplicate responses: ${stats.duplicates}`,
+    `Total unanswered get()/put() requests: ${stats.unansweredGets}/${stats.unansweredPuts}`,
+    `Total redirects: ${stats.redirects + stats.getFailures + stats.putFailures}`,
+    `Total get()/put() failures: ${stats.getFailures}/${stats.putFailures}`,
+    `Total get() with incorrect response: ${stats.incorrect}`,
     ...(mean === undefined || median === undefined
       ? []
       : [`Mean/Median query latency: ${mean / 1000}sec/${median / 1000}sec`]),
@@ -129,16 +129,16 @@ function scoreLines({ scores }: RunResult, paint: Paint): readonly string[] {
 }
 
 function scoreLine({ metric, value, tier, thresholds }: Score, paint: Paint): string {
-  const begins = `${METRICS[metric]}: ${value ?? "-"}`;
+  const prefix = `${METRICS[metric]}: ${value ?? "-"}`;
   switch (tier) {
     case "bonus":
-      return paint("remark", `${begins} < ${thresholds.bonus}, Bonus!`);
+      return paint("remark", `${prefix} < ${thresholds.bonus}, Bonus!`);
     case "full":
-      return paint("good", `${begins} < ${thresholds.full}, Full credit`);
+      return paint("good", `${prefix} < ${thresholds.full}, Full credit`);
     case "partial":
-      return paint("fair", `${begins} < ${thresholds.partial}, Partial credit, needs improvement`);
+      return paint("fair", `${prefix} < ${thresholds.partial}, Partial credit, needs improvement`);
     case "none":
-      return paint("bad", `${begins} >= ${thresholds.partial}, No credit`);
+      return paint("bad", `${prefix} >= ${thresholds.partial}, No credit`);
   }
 }
 

@@ -6,6 +6,7 @@
 import {
   checkedReport,
   hasContent,
+  mergeError,
   type Origin,
   type Provenance,
   ReportError,
@@ -15,8 +16,7 @@ import {
   requireResumable,
   requireSameOrigin,
   type Shard,
-  shareOf,
-  unmergeable,
+  shardRange,
 } from "../../lab/shards/index.ts";
 import type { ReportedRun } from "../runner/result/result.ts";
 import { JSON_FORMAT, type JsonReport, jsonReportOf } from "./json.ts";
@@ -49,7 +49,7 @@ export class ShardRuns {
   constructor(shard: CourseShard) {
     this.#shard = shard;
     const { configs, repeat } = shard;
-    const { start, end } = shareOf(shard, configs.length * repeat);
+    const { start, end } = shardRange(shard, configs.length * repeat);
     const all = configs.flatMap(({ name, seed }) =>
       Array.from({ length: repeat }, (_, at) => keyOf({ config: name, seed: String(seed + at) })),
     );
@@ -100,8 +100,8 @@ export class ShardRuns {
 }
 
 /** Checks that a file holds a JSON report of `keelson course`. Throws ReportError. */
-export function asCourseReport(read: ReportFile): ReportFile<ShardReport> {
-  return checkedReport<ShardReport>(read, { ...JSON_FORMAT, fields: JSON_FIELDS });
+export function asCourseReport(reportFile: ReportFile): ReportFile<ShardReport> {
+  return checkedReport<ShardReport>(reportFile, { ...JSON_FORMAT, fields: JSON_FIELDS });
 }
 
 /**
@@ -113,7 +113,7 @@ export function mergeRuns(parts: readonly ReportFile<ShardReport>[]): readonly R
   if (parts.length === 1 && first !== undefined && first.report.shard === undefined) return first.report.runs;
   const shards = parts.map(({ file, report }) => {
     const { shard } = report;
-    if (shard === undefined) throw unmergeable(`${file} was written without --shard; pass only the shards' reports`);
+    if (shard === undefined) throw mergeError(`${file} was written without --shard; pass only the shards' reports`);
     const runs = new ShardRuns(shard);
     runs.addReport({ file, report });
     return { file, ...originOf(shard), shard, results: runs.results, runs: report.runs.length, runsDue: runs.size };

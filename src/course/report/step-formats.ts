@@ -2,7 +2,7 @@
 import { durationMsOf, type StepResult } from "../steps/step-result.ts";
 import { gradescopeDocument, gradescopeTest } from "./gradescope.ts";
 import { attributes, escapeXml, junitDocument } from "./junit.ts";
-import { explanationLines, tally } from "./step-text.ts";
+import { explanationLines, formatTotals } from "./step-text.ts";
 
 /** The results of one invocation of `keelson course steps`. */
 export interface StepsRun {
@@ -49,17 +49,17 @@ export function formatStepsGradescope({ steps }: StepsRun): string {
       name: `${step.name}: ${step.summary}`,
       points: [step.verdict === "passed" ? 1 : 0],
       maximum: isNeutral ? 0 : 1,
-      lines: [step.verdict.replace("-", " "), ...linesOf(step, steps)],
+      lines: [step.verdict.replace("-", " "), ...detailLines(step, steps)],
     });
     return isNeutral ? { ...test, status: undefined } : test;
   });
-  return gradescopeDocument({ output: tally(steps), durationMs: totalMs(steps), tests });
+  return gradescopeDocument({ output: formatTotals(steps), durationMs: totalMs(steps), tests });
 }
 
 function testCase(step: StepResult, all: readonly StepResult[]): string {
   const time = (durationMsOf(step) / 1000).toFixed(3);
   const head = attributes({ classname: "keelson.course.steps", name: step.name, time });
-  const text = escapeXml(linesOf(step, all).join("\n"));
+  const text = escapeXml(detailLines(step, all).join("\n"));
   if (step.verdict === "failed") {
     const failure = attributes({ message: step.attempt.observed ?? "", type: step.attempt.outcome });
     return `    <testcase${head}><failure${failure}>${text}</failure></testcase>`;
@@ -69,7 +69,7 @@ function testCase(step: StepResult, all: readonly StepResult[]): string {
   return `    <testcase${head}>${skipped}<system-out>${text}</system-out></testcase>`;
 }
 
-function linesOf(step: StepResult, all: readonly StepResult[]): readonly string[] {
+function detailLines(step: StepResult, all: readonly StepResult[]): readonly string[] {
   if (step.verdict === "not-run") return ["An earlier step failed."];
   if (step.verdict === "not-applicable") return [step.reason];
   return explanationLines(step, all.slice(0, all.indexOf(step)));

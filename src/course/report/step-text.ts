@@ -2,13 +2,13 @@
 // A step is "staged" once the tester has confirmed that its scenario occurred.
 import { count, listText } from "../../lab/explain/index.ts";
 import type { Paint, Style } from "../../platform/terminal/index.ts";
-import { concernsRule } from "../steps/attempt.ts";
+import { failedAfterSetup } from "../steps/attempt.ts";
 import { STEPS } from "../steps/catalogue/index.ts";
 import { protocolOf, stepsFor } from "../steps/protocols.ts";
-import { adviceAfter, hasSymptom, withholdsAdvice } from "../steps/step.ts";
-import { durationMsOf, isJudged, type JudgedStep, type StepResult } from "../steps/step-result.ts";
-import { KNOWN_TO_PASS, NEVER_SENT, NEVER_STAGED } from "../steps/untested.ts";
-import { hanging } from "./diagnosis-lines.ts";
+import { adviceForAttempt, hasSymptom, withholdsAdvice } from "../steps/step.ts";
+import { type CompletedStep, durationMsOf, isCompleted, type StepResult } from "../steps/step-result.ts";
+import { UNDETECTED_BUGS, UNTESTED_REQUESTS, UNTESTED_SCENARIOS } from "../steps/untested.ts";
+import { hangingIndent } from "./diagnosis-lines.ts";
 import { wrap } from "./tables.ts";
 
 /** A labelled part of an explanation. */
@@ -41,24 +41,24 @@ export function progressLine(name: string, activity: string): string {
 }
 
 /** Returns the explanation shown below a step's checklist line. Omits notes already shown for `earlier` results. */
-export function explanationLines(result: JudgedStep, earlier: readonly StepResult[]): readonly string[] {
+export function explanationLines(result: CompletedStep, earlier: readonly StepResult[]): readonly string[] {
   const notes = notesOf(result, earlier).map((note): Section => ["note", note]);
   const { reword } = protocolOf(result);
-  const format = ([label, text]: Section) => labelled(label, wrap(reword(text), TEXT_WIDTH));
+  const format = ([label, text]: Section) => formatSection(label, wrap(reword(text), TEXT_WIDTH));
   if (result.verdict === "passed") return notes.map(format);
   const { stderr, directory } = result.attempt;
   return [
-    ...account(result).map(format),
+    ...evidenceSections(result).map(format),
     // The replica's own output is neither reworded nor wrapped.
-    ...(stderr === undefined ? [] : [labelled("stderr", stderr.join("\n"))]),
-    ...[...notes, ...guidance(result, earlier)].map(format),
-    labelled("logs", directory),
-    labelled("again", result.replay),
+    ...(stderr === undefined ? [] : [formatSection("stderr", stderr.join("\n"))]),
+    ...[...notes, ...adviceSections(result, earlier)].map(format),
+    formatSection("logs", directory),
+    formatSection("again", result.replay),
   ];
 }
 
 /** Returns totals such as "7 of 23 steps passed, 1 failed, 15 not run." The 23 excludes inapplicable steps. */
-export function tally(results: readonly StepResult[]): string {
+export function formatTotals(results: readonly StepResult[]): string {
   const total = (verdict: StepResult["verdict"]) => results.filter((result) => result.verdict === verdict).length;
   const others = (["failed", "not-staged", "not-run", "not-applicable"] as const).filter(
     (verdict) => total(verdict) > 0,
@@ -70,22 +70,22 @@ export function tally(results: readonly StepResult[]): string {
 
 /** Lists the rules that remain untested. Returns no lines unless all steps ran without a failure. */
 export function untestedLines(results: readonly StepResult[]): readonly string[] {
-  const judged = results.filter(isJudged);
+  const judged = results.filter(isCompleted);
   const [first] = judged;
   if (first === undefined || results.length < STEPS.length || judged.some(({ verdict }) => verdict === "failed"))
     return [];
   const unstaged = judged.filter(({ verdict }) => verdict === "not-staged").map(({ name }) => name);
   const texts = [
     ...(unstaged.length === 0 ? [] : [`The rules of the steps that were not staged: ${listText(unstaged)}.`]),
-    ...(first.protocol === "maelstrom" ? [NEVER_SENT] : []),
-    NEVER_STAGED,
+    ...(first.protocol === "maelstrom" ? [UNTESTED_REQUESTS] : []),
+    UNTESTED_SCENARIOS,
   ];
-  const item = (text: string) => hanging("- ", wrap(protocolOf(first).reword(text), TEXT_WIDTH));
-  return ["", "Still untested:", ...texts.map(item), "These bugs are known to pass:", ...KNOWN_TO_PASS.map(item)];
+  const item = (text: string) => hangingIndent("- ", wrap(protocolOf(first).reword(text), TEXT_WIDTH));
+  return ["", "Still untested:", ...texts.map(item), "These bugs are known to pass:", ...UNDETECTED_BUGS.map(item)];
 }
 
 /** Returns the sections for the trace evidence, the scenario and the observed behaviour. */
-function account({ attempt: { staged, observed = "", proof } }: JudgedStep): readonly Section[] {
+function evidenceSections({ attempt: { staged, observed = "", proof } }: CompletedStep): readonly Section[] {
   return [
     ...(proof === undefined ? [] : [["trace", proof] as const]),
     ["staged", staged.length === 0 ? "Five replicas were started." : staged.join("\n")],
@@ -93,7 +93,7 @@ function account({ attempt: { staged, observed = "", proof } }: JudgedStep): rea
   ];
 }
 
-function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly Section[] {
+function adviceSections(result: CompletedStep, earlier: readonly StepResult[]): readonly Section[] {
   const { verdict, attempt, otherAttempts, rule, stricter, lesson } = result;
   if (verdict === "not-staged") {
     const attempts = count(otherAttempts.length + 1, "attempt");
@@ -107,13 +107,13 @@ function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly 
     return [["verdict", `The step could not finish. Fix ${problem} first.`]];
   }
   if (attempt.otherAdvice !== undefined) return [["next", attempt.otherAdvice]];
-  const basis = earlierStepCautions(result, earlier);
-  if (!concernsRule(attempt))
-    return [["verdict", "The replicas failed before the scenario could be set up. Fix that first."], ...basis];
+  const cautions = earlierStepCautions(result, earlier);
+  if (!failedAfterSetup(attempt))
+    return [["verdict", "The replicas failed before the scenario could be set up. Fix that first."], ...cautions];
   return [
     ["rule", rule],
-    ["next", adviceAfter(result, attempt)],
-    ...basis,
+    ["next", adviceForAttempt(result, attempt)],
+    ...cautions,
     ...(stricter === undefined
       ? []
       : [["grader", `This step is stricter than the course's grader. ${stricter}`] as const]),
@@ -125,32 +125,35 @@ function guidance(result: JudgedStep, earlier: readonly StepResult[]): readonly 
  * Warns that a failure may be caused by an earlier step's rule. The warning appears if an earlier step failed, or if
  * the symptom is atypical and some earlier steps have not passed.
  */
-function earlierStepCautions(judged: JudgedStep, earlier: readonly StepResult[]): readonly Section[] {
-  const steps = stepsFor(judged).filter(({ notApplicable }) => notApplicable === undefined);
+function earlierStepCautions(current: CompletedStep, earlier: readonly StepResult[]): readonly Section[] {
+  const steps = stepsFor(current).filter(({ notApplicable }) => notApplicable === undefined);
   const before = steps.slice(
     0,
-    steps.findIndex((step) => step.name === judged.name),
+    steps.findIndex((step) => step.name === current.name),
   );
   const verdictOf = (step: { name: string }) => earlier.find((result) => result.name === step.name)?.verdict;
   const failed = before.filter((step) => verdictOf(step) === "failed").map((step) => step.name);
   if (failed.length > 0) return [["caution", `This may be caused by the failure of ${listText(failed)}.`]];
-  const isTypical = concernsRule(judged.attempt) && hasSymptom(judged, judged.attempt);
+  const isTypical = failedAfterSetup(current.attempt) && hasSymptom(current, current.attempt);
   if (isTypical || before.every((step) => verdictOf(step) === "passed")) return [];
   return [["caution", "The cause may also be the rule of an earlier step, which this run has not tested."]];
 }
 
-function notesOf({ verdict, attempt, otherAttempts }: JudgedStep, earlier: readonly StepResult[]): readonly string[] {
+function notesOf(
+  { verdict, attempt, otherAttempts }: CompletedStep,
+  earlier: readonly StepResult[],
+): readonly string[] {
   const stuck = verdict === "failed" ? undefined : otherAttempts.find(({ outcome }) => outcome === "stuck");
   // Notes of one kind differ only in their replicas and times.
   const kindOf = (note: string) => note.replace(/\d+/g, "");
-  const known = earlier.flatMap((result) => (isJudged(result) ? result.attempt.notes.map(kindOf) : []));
+  const shownKinds = earlier.flatMap((result) => (isCompleted(result) ? result.attempt.notes.map(kindOf) : []));
   return [
     ...(attempt.exception === undefined ? [] : [attempt.exception]),
-    ...attempt.notes.filter((note) => !known.includes(kindOf(note))),
+    ...attempt.notes.filter((note) => !shownKinds.includes(kindOf(note))),
     ...(stuck === undefined ? [] : [`One attempt made no progress: ${stuck.observed} Its logs: ${stuck.directory}`]),
   ];
 }
 
-function labelled(label: string, text: string): string {
-  return hanging(`  ${label}:`.padEnd(VERDICT_WIDTH), text);
+function formatSection(label: string, text: string): string {
+  return hangingIndent(`  ${label}:`.padEnd(VERDICT_WIDTH), text);
 }

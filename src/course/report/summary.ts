@@ -76,7 +76,7 @@ function summarizeMetric(metric: Metric, runs: readonly ReportedRun[]): MetricSu
   return {
     metric,
     value: metric === "median_latency" ? median(values) : mean(values),
-    worstTier: worstOf(scores.map(({ tier }) => tier)),
+    worstTier: lowestTier(scores.map(({ tier }) => tier)),
   };
 }
 
@@ -117,7 +117,7 @@ export function failureReason({ checks }: ReportedRun): string {
 
 const TIERS_FROM_WORST: readonly Tier[] = ["none", "partial", "full", "bonus"];
 
-function worstOf(tiers: readonly Tier[]): Tier {
+function lowestTier(tiers: readonly Tier[]): Tier {
   return TIERS_FROM_WORST.find((tier) => tiers.includes(tier)) ?? "none";
 }
 

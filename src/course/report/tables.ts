@@ -3,7 +3,7 @@
 import Table from "cli-table3";
 import { type Paint, paintFor } from "../../platform/terminal/index.ts";
 import { METRICS, type Metric, type ReportedRun, type Score, type Statistics } from "../runner/result/result.ts";
-import { busyLines, busyRunsLines, diagnosisLines, hanging } from "./diagnosis-lines.ts";
+import { diagnosisLines, hangingIndent, loadSummaryLines, loadWarningLines } from "./diagnosis-lines.ts";
 import {
   formatCount,
   formatMetric,
@@ -20,7 +20,7 @@ import { type ConfigSummary, summarize } from "./summary.ts";
 const DETAIL_WIDTH = 44;
 
 /** The maximum number of leaders to list. */
-const LEADERS_SHOWN = 16;
+const LISTED_LEADERS_MAX = 16;
 
 /** Display options for tables. */
 export interface TableOptions {
@@ -49,12 +49,14 @@ export function formatRun(run: ReportedRun, { colors }: TableOptions): string {
 export function formatSummary(results: readonly ReportedRun[], { colors }: TableOptions): string {
   const paint = paintFor({ colors });
   const summaries = summarize(results);
-  const metrics = METRICS.filter((metric) => summaries.some((one) => one.metrics.some((of) => of.metric === metric)));
+  const metrics = METRICS.filter((metric) =>
+    summaries.some((one) => one.metrics.some((entry) => entry.metric === metric)),
+  );
   const table = plainTable(["config", "passed", "95 % CI", ...metrics.map((metric) => METRIC_NAMES[metric]), "e2e ms"]);
   for (const summary of summaries) table.push(summaryRow(summary, metrics, paint));
   const passes = results.filter(({ passed }) => passed).length;
   return [
-    ...busyRunsLines(results).map((line) => paint("fair", line)),
+    ...loadSummaryLines(results).map((line) => paint("fair", line)),
     table.toString(),
     `${passes} of ${results.length} runs passed. The table shows mean counts, median latencies and the worst tiers.`,
     ...summaries.flatMap((summary) => [...failureLines(summary, paint), ...warningLines(summary, paint)]),
@@ -79,17 +81,17 @@ function summaryRow(summary: ConfigSummary, metrics: readonly Metric[], paint: P
 function failureLines({ config, failed }: ConfigSummary, paint: Paint): readonly string[] {
   return failed.flatMap(({ seed, reason, failures, cause, replay, ...run }) => [
     `${paint("bad", "failed")} ${config} seed ${seed}${failures.length === 0 ? `: ${printable(reason)}` : ""}`,
-    ...busyLines(run, "  "),
-    ...failures.map((failure) => hanging("  - ", failure)),
-    ...(cause === undefined ? [] : [hanging("  why: ", cause)]),
+    ...loadWarningLines(run, "  "),
+    ...failures.map((failure) => hangingIndent("  - ", failure)),
+    ...(cause === undefined ? [] : [hangingIndent("  why: ", cause)]),
     ...(replay === undefined ? [] : [`  again: ${replay}`]),
   ]);
 }
 
 function warningLines({ config, runs, warnings }: ConfigSummary, paint: Paint): readonly string[] {
-  return warnings.map(({ runs: warned, seed, replica, text }) => {
+  return warnings.map(({ runs: affectedRuns, seed, replica, text }) => {
     const who = replica === undefined ? "" : `${replica} `;
-    return `${paint("fair", "warning")} ${config} in ${warned} of ${runs} runs, first seed ${seed}: ${who}${printable(text)}`;
+    return `${paint("fair", "warning")} ${config} in ${affectedRuns} of ${runs} runs, first seed ${seed}: ${who}${printable(text)}`;
   });
 }
 
@@ -99,36 +101,36 @@ function statisticsTable(statistics: Statistics): string {
   return table.toString();
 }
 
-function statisticsRows(of: Statistics): readonly (readonly [string, string])[] {
-  const hop = of.hopLatency;
-  const endToEnd = of.endToEndLatency;
+function statisticsRows(stats: Statistics): readonly (readonly [string, string])[] {
+  const hop = stats.hopLatency;
+  const endToEnd = stats.endToEndLatency;
   return [
-    ["leaders seen", leadersText(of.leaders)],
-    ["replicas died / killed / restarted", `${of.died} / ${of.killed} / ${of.restarted}`],
-    ["messages sent", formatCount(of.totalMessages)],
-    ["messages dropped / blocked", `${of.droppedMessages} / ${of.blockedMessages}`],
-    ["bytes between replicas", formatCount(of.bytesBetweenReplicas)],
-    ["messages by type", byType(of.messagesByType)],
-    ["lost: random / partition / dst down", lost(of.messagesLost)],
-    ["messages duplicated / reordered", `${of.messagesDuplicated} / ${of.messagesReordered}`],
-    ["client gets / puts", `${of.gets} / ${of.puts}`],
-    ["gets skipped (no prior put)", formatCount(of.getsNotGenerated)],
-    ["incorrect messages (wrong gets)", `${of.incorrect} (${of.incorrectGets})`],
-    ["duplicate responses", formatCount(of.duplicates)],
-    ["unanswered gets / puts", `${of.unansweredGets} / ${of.unansweredPuts}`],
-    ["failed gets / puts", `${of.getFailures} / ${of.putFailures}`],
-    ["redirects", formatCount(of.redirects)],
+    ["leaders seen", leadersText(stats.leaders)],
+    ["replicas died / killed / restarted", `${stats.died} / ${stats.killed} / ${stats.restarted}`],
+    ["messages sent", formatCount(stats.totalMessages)],
+    ["messages dropped / blocked", `${stats.droppedMessages} / ${stats.blockedMessages}`],
+    ["bytes between replicas", formatCount(stats.bytesBetweenReplicas)],
+    ["messages by type", formatTypeCounts(stats.messagesByType)],
+    ["lost: random / partition / dst down", formatLosses(stats.messagesLost)],
+    ["messages duplicated / reordered", `${stats.messagesDuplicated} / ${stats.messagesReordered}`],
+    ["client gets / puts", `${stats.gets} / ${stats.puts}`],
+    ["gets skipped (no prior put)", formatCount(stats.getsNotGenerated)],
+    ["incorrect messages (wrong gets)", `${stats.incorrect} (${stats.incorrectGets})`],
+    ["duplicate responses", formatCount(stats.duplicates)],
+    ["unanswered gets / puts", `${stats.unansweredGets} / ${stats.unansweredPuts}`],
+    ["failed gets / puts", `${stats.getFailures} / ${stats.putFailures}`],
+    ["redirects", formatCount(stats.redirects)],
     ["hop latency ms: mean / median / p99", [hop.mean, hop.median, hop.p99].map(formatMs).join(" / ")],
     ["end-to-end ms: mean / median / p99", [endToEnd.mean, endToEnd.median, endToEnd.p99].map(formatMs).join(" / ")],
   ];
 }
 
-function lost({ byChance, byPartition, toDead }: Statistics["messagesLost"]): string {
+function formatLosses({ byChance, byPartition, toDead }: Statistics["messagesLost"]): string {
   return `${byChance} / ${byPartition} / ${toDead}`;
 }
 
 /** The most frequent types with their counts, on lines short enough for a cell. */
-function byType(counts: Readonly<Record<string, number>>): string {
+function formatTypeCounts(counts: Readonly<Record<string, number>>): string {
   const sorted = Object.entries(counts).sort(([, left], [, right]) => right - left);
   const shown = sorted.slice(0, 6).map(([type, count]) => `${count} ${shorten(type, 24)}`);
   if (sorted.length > shown.length) shown.push(`${sorted.length - shown.length} other types`);
@@ -157,9 +159,9 @@ function checksTable({ checks }: ReportedRun, paint: Paint): string {
 function verdictLines({ verdicts }: ReportedRun, paint: Paint): readonly string[] {
   return verdicts.map(({ severity, replica, at, text, times }) => {
     const where = replica === undefined ? "" : ` ${replica}`;
-    const often = times > 1 ? ` (${times} times)` : "";
+    const repeatNote = times > 1 ? ` (${times} times)` : "";
     const label = paint(severity === "failure" ? "bad" : "fair", severity);
-    return `${label}${where} at ${(at / 1000).toFixed(3)} s: ${printable(text)}${often}`;
+    return `${label}${where} at ${(at / 1000).toFixed(3)} s: ${printable(text)}${repeatNote}`;
   });
 }
 
@@ -171,8 +173,11 @@ function plainTable(head: readonly string[]): Table.Table {
 /** Lists the first leaders, and counts the remaining leader changes. */
 function leadersText(leaders: readonly string[]): string {
   if (leaders.length === 0) return NO_VALUE;
-  const more = leaders.length - LEADERS_SHOWN;
-  return wrap(leaders.slice(0, LEADERS_SHOWN).join(" ") + (more > 0 ? ` and ${more} more changes` : ""), DETAIL_WIDTH);
+  const more = leaders.length - LISTED_LEADERS_MAX;
+  return wrap(
+    leaders.slice(0, LISTED_LEADERS_MAX).join(" ") + (more > 0 ? ` and ${more} more changes` : ""),
+    DETAIL_WIDTH,
+  );
 }
 
 /** Wraps lines at spaces, and splits words that are longer than `width`. */

@@ -86,7 +86,7 @@ export async function runCampaign(options: CourseCampaignOptions): Promise<reado
     await sleep(number * STAGGER_MS);
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       try {
-        results.set(next, await makeRun(next, options));
+        results.set(next, await executeRun(next, options));
       } catch (error) {
         waiting.length = 0; // stops the other workers after their current runs
         throw error;
@@ -102,7 +102,7 @@ export function seedsFrom(first: number, repeat: number): string[] {
   return Array.from({ length: repeat }, (_, at) => String(first + at));
 }
 
-async function makeRun(
+async function executeRun(
   run: PlannedRun,
   { command, strict, producer, display, onResult }: CourseCampaignOptions,
 ): Promise<RunResult> {
@@ -128,7 +128,7 @@ function planRuns({
   const isSingle = plan.length === 1 && plan[0]?.seeds.length === 1;
   return plan.flatMap(({ config, path: configPath, seeds }) =>
     seeds.map((seed) => {
-      const name = unused(`${config.name}-${seed}`, names);
+      const name = reserveUniqueName(`${config.name}-${seed}`, names);
       const trace = traceFile === undefined || isSingle ? traceFile : withSuffix(traceFile, name);
       const replay = replayCommand(program, { configPath, seed, replica: command.text, strict });
       const directory = path.join(outDirectory, name);
@@ -149,7 +149,7 @@ function replayCommand(
 }
 
 /** Makes `name` unique among `names` with a numeric suffix if necessary, and adds the result to `names`. */
-function unused(name: string, names: Set<string>): string {
+function reserveUniqueName(name: string, names: Set<string>): string {
   let candidate = name;
   for (let number = 2; names.has(candidate); number++) candidate = `${name}-${number}`;
   names.add(candidate);

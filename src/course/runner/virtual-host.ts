@@ -4,7 +4,7 @@ import { Prng } from "../../base/index.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import { type CourseAddress, type JsonObject, parseMessage } from "../protocol.ts";
 import type { CourseConfig } from "./config/config.ts";
-import { judgeRun, verdictEventOf } from "./result/judgement.ts";
+import { gradeRun, toVerdictEvent } from "./result/judgement.ts";
 import type { RunResult } from "./result/result.ts";
 import type { Effect, HostedMachine } from "./world/effects.ts";
 import type { HostedWorld } from "./world/hosted-world.ts";
@@ -57,8 +57,8 @@ export function runVirtually(options: VirtualRunOptions): RunResult {
   const endedAt = host.drive(world);
   const probes = world.probe(endedAt);
   const at = probes === undefined ? endedAt : host.drive(probes);
-  const judgement = judgeRun(config, world.outcome());
-  observe?.(verdictEventOf(judgement, { at, endedAt }));
+  const judgement = gradeRun(config, world.outcome());
+  observe?.(toVerdictEvent(judgement, { at, endedAt }));
   return {
     config: config.name,
     configPath: config.name,
@@ -92,7 +92,7 @@ export class VirtualHost {
   readonly #world: HostedWorld<string>;
   readonly #queue = new TimedQueue<VirtualEvent>();
   readonly #slots = new Map<CourseAddress, Slot>();
-  readonly #hops: Prng;
+  readonly #hopRandom: Prng;
   readonly #hop: { readonly base: number; readonly jitter: number };
   readonly #tickMs: number;
   #machine: HostedMachine<string>;
@@ -104,7 +104,7 @@ export class VirtualHost {
     this.#options = options;
     this.#world = world;
     this.#machine = world;
-    this.#hops = new Prng(`${seed}/hops`);
+    this.#hopRandom = new Prng(`${seed}/hops`);
     this.#hop = hop ?? { base: 0.1, jitter: 0.02 };
     this.#tickMs = tickMs ?? 5;
     for (const id of this.#world.fleet.ids) this.#start(id, 0);
@@ -115,11 +115,11 @@ export class VirtualHost {
   drive(machine: HostedMachine<string>): number {
     this.#machine = machine;
     this.#finished = false;
-    for (this.#act(); !this.#finished; this.#act()) this.#step();
+    for (this.#runEffects(); !this.#finished; this.#runEffects()) this.#step();
     return this.#now;
   }
 
-  #act(): void {
+  #runEffects(): void {
     for (const effect of this.#world.fleet.takeEffects()) this.#apply(effect);
   }
 
@@ -147,7 +147,7 @@ export class VirtualHost {
     for (const [id, slot] of this.#slots) {
       if (slot.replica === undefined || slot.paused) continue;
       slot.replica.tick(this.#now);
-      this.#collect(id, slot);
+      this.#drainOutbox(id, slot);
     }
   }
 
@@ -166,7 +166,7 @@ export class VirtualHost {
       return;
     }
     slot.replica.receive(JSON.parse(text), this.#now);
-    this.#collect(to, slot);
+    this.#drainOutbox(to, slot);
   }
 
   #apply(effect: Effect<string>): void {
@@ -195,7 +195,7 @@ export class VirtualHost {
     const slot: Slot = { replica, incarnation, paused: false, backlog: [], lastSentDue: 0, lastReceivedDue: 0 };
     this.#slots.set(id, slot);
     replica.start(this.#now);
-    this.#collect(id, slot);
+    this.#drainOutbox(id, slot);
   }
 
   #kill(id: CourseAddress): void {
@@ -221,7 +221,7 @@ export class VirtualHost {
     this.#queue.add({ due: slot.lastReceivedDue, item });
   }
 
-  #collect(from: CourseAddress, slot: Slot): void {
+  #drainOutbox(from: CourseAddress, slot: Slot): void {
     for (const message of slot.replica?.takeMessages() ?? []) {
       slot.lastSentDue = Math.max(this.#now + this.#hopTime(), slot.lastSentDue);
       const item: VirtualEvent = {
@@ -235,6 +235,6 @@ export class VirtualHost {
   }
 
   #hopTime(): number {
-    return this.#hop.base + this.#hops.float() * this.#hop.jitter;
+    return this.#hop.base + this.#hopRandom.float() * this.#hop.jitter;
   }
 }

@@ -1,11 +1,11 @@
 // Runs the shell on real replica processes, and keeps their latest output.
 import { textWithStderr } from "../../lab/explain/index.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
-import { formatLogLine, type LogLine, lineOf, logEventOf } from "../log/index.ts";
+import { formatLogLine, type LogLine, logEventOf, toLogLine } from "../log/index.ts";
 import type { CourseAddress } from "../protocol.ts";
 import { ProcessHost, type ProcessHostOptions } from "../runner/processes/process-host.ts";
 import { runEventOf } from "../runner/run-event.ts";
-import type { Remark } from "../runner/world/verdicts.ts";
+import type { VerdictOccurrence } from "../runner/world/verdicts.ts";
 import type { Script } from "../steps/attempt.ts";
 import { awaitCluster, runCommand } from "./commands.ts";
 import { type CommandResult, ShellWorld, type ShellWorldOptions } from "./shell-world.ts";
@@ -17,7 +17,7 @@ export interface ProcessShellOptions
   /** The program and its version, for the trace. */
   readonly producer: string;
   /** Receives crashes, invalid messages and warnings when they occur, which may be between commands. */
-  readonly onProblem: (text: string, severity: Remark["severity"]) => void;
+  readonly onProblem: (text: string, severity: VerdictOccurrence["severity"]) => void;
 }
 
 /** The log file stops growing at a limit, so the latest lines are kept in memory. */
@@ -81,7 +81,7 @@ export class ProcessShell {
         this.#stderr.set(replica, [...(this.#stderr.get(replica) ?? []), text].slice(-STDERR_LINES_KEPT));
     } else if (event.type !== "state") {
       const logged = logEventOf(event);
-      if (logged !== undefined) this.#addToLog(lineOf(logged));
+      if (logged !== undefined) this.#addToLog(toLogLine(logged));
     }
   }
 
@@ -90,7 +90,7 @@ export class ProcessShell {
     if (this.#log.length > LOG_LINES_KEPT) this.#log.shift();
   }
 
-  #report({ severity, replica = "runner", text }: Pick<Remark, "severity" | "replica" | "text">): void {
+  #report({ severity, replica = "runner", text }: Pick<VerdictOccurrence, "severity" | "replica" | "text">): void {
     if (severity === "warning") return this.#options.onProblem(`warning: ${replica}: ${text}`, severity);
     const problem = { text: `${replica} ${text}`, stderr: this.#stderr.get(replica) };
     this.#options.onProblem(textWithStderr(problem), severity);

@@ -7,7 +7,7 @@ import { Fleet } from "../runner/world/fleet.ts";
 import type { HostedWorld, WorldObservers } from "../runner/world/hosted-world.ts";
 import { CourseNetwork, RELIABLE_NETWORK } from "../runner/world/network.ts";
 import { Counts } from "../runner/world/statistics.ts";
-import { type Remark, Verdicts } from "../runner/world/verdicts.ts";
+import { type VerdictOccurrence, Verdicts } from "../runner/world/verdicts.ts";
 import type { Script } from "../steps/attempt.ts";
 import { StepClock, TICK_MS } from "../steps/step-clock.ts";
 import { Traffic } from "../steps/traffic.ts";
@@ -30,7 +30,7 @@ export interface ShellWorldOptions extends Pick<WorldObservers, "observe"> {
   /** How long a command waits for a leader or a response. */
   readonly timeoutMs: number;
   /** Reports a crash or an invalid message as a failure, and the host's observations as warnings. */
-  readonly onProblem: (problem: Pick<Remark, "severity" | "replica" | "text">) => void;
+  readonly onProblem: (problem: Pick<VerdictOccurrence, "severity" | "replica" | "text">) => void;
 }
 
 /** Relays the replicas' messages, and runs one command at a time. */
@@ -136,12 +136,12 @@ export class ShellWorld<Packet = unknown> implements HostedWorld<Packet> {
 
   exited(replica: CourseAddress, how: string, now: number): void {
     if (!this.fleet.isRunning(replica)) return;
-    this.fleet.end(replica, "died");
+    this.fleet.markStopped(replica, "died");
     this.#options.observe?.({ type: "crash", at: now, replica, detail: how });
     this.#options.onProblem({ severity: "failure", replica, text: `crashed (${how})` });
   }
 
-  remark(remark: Remark): void {
+  remark(remark: VerdictOccurrence): void {
     if (this.verdicts.add(remark)) this.#options.onProblem({ ...remark, severity: "warning" });
   }
 
@@ -167,7 +167,7 @@ export class ShellWorld<Packet = unknown> implements HostedWorld<Packet> {
   #handle(from: CourseAddress, { parsed, packet, bytes, now }: ReceivedDatagram<Packet>): void {
     switch (parsed.kind) {
       case "hello":
-        return this.fleet.ready(from);
+        return this.fleet.markReady(from);
       case "incorrect":
         return this.#reject(from, parsed.reason);
       case "answer": {
@@ -178,7 +178,7 @@ export class ShellWorld<Packet = unknown> implements HostedWorld<Packet> {
       }
       case "peer":
         this.#noteLeader(from, parsed.message);
-        this.#traffic.hear(from, { message: parsed.message, bytes }, now);
+        this.#traffic.recordPeerMessage(from, { message: parsed.message, bytes }, now);
         return this.#network.route(from, { message: parsed.message, packet, bytes }, now);
       default:
         return unreachable(parsed);
@@ -187,7 +187,7 @@ export class ShellWorld<Packet = unknown> implements HostedWorld<Packet> {
 
   #noteLeader(from: CourseAddress, { leader }: Envelope): void {
     this.namedLeaders.set(from, leader);
-    this.#traffic.hearLeader(from, leader);
+    this.#traffic.recordReportedLeader(from, leader);
   }
 
   #reject(replica: CourseAddress, reason: string): void {

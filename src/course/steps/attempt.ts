@@ -37,7 +37,7 @@ export interface Attempt {
 }
 
 /** Whether an attempt failed after its setup, in the scenario that the step tests. */
-export function concernsRule({ outcome, reachedTest }: Attempt): boolean {
+export function failedAfterSetup({ outcome, reachedTest }: Attempt): boolean {
   return reachedTest && outcome !== "passed" && outcome !== "not-staged";
 }
 
@@ -53,16 +53,16 @@ export class AttemptEnded extends Error {
 }
 
 /** Fails the step. */
-export function wrong(observed: string): never {
+export function failAsWrong(observed: string): never {
   throw new AttemptEnded("wrong", observed);
 }
 
 /** Ends the attempt for lack of progress. */
-export function stuck(observed: string): never {
+export function failAsStuck(observed: string): never {
   throw new AttemptEnded("stuck", observed);
 }
 
 /** Checks a precondition of the scenario. If it does not hold, ends the attempt as inconclusive ("not-staged"). */
-export function confirm(evidence: unknown, otherwise: string): asserts evidence {
-  if (!evidence) throw new AttemptEnded("not-staged", otherwise);
+export function assume(condition: unknown, message: string): asserts condition {
+  if (!condition) throw new AttemptEnded("not-staged", message);
 }

@@ -13,7 +13,7 @@ import type { Traffic } from "./traffic.ts";
 export type Group = readonly CourseAddress[];
 
 /** The components of StepWorld that a step uses. */
-export interface ClusterParts {
+export interface ClusterDependencies {
   readonly fleet: Fleet<unknown>;
   readonly network: Pick<CourseNetwork<unknown>, "connect" | "heal" | "interceptor" | "release">;
   readonly client: StepClient<unknown>;
@@ -58,31 +58,31 @@ export class Cluster {
   pollKey: string | undefined;
   /** Describes an assumption of the step that no longer holds, if any. A wrong result then counts as not staged. */
   brokenAssumption: (() => string | undefined) | undefined;
-  readonly #parts: ClusterParts;
+  readonly #deps: ClusterDependencies;
   #reachedTest = false;
   #polls = 0;
 
-  constructor(parts: ClusterParts) {
-    this.#parts = parts;
-    this.client = parts.client;
-    this.traffic = parts.traffic;
-    this.clock = parts.clock;
-    this.random = parts.random;
+  constructor(deps: ClusterDependencies) {
+    this.#deps = deps;
+    this.client = deps.client;
+    this.traffic = deps.traffic;
+    this.clock = deps.clock;
+    this.random = deps.random;
   }
 
   /** The number of this attempt, from 1. A retry may stage the situation in another way. */
   get attempt(): number {
-    return this.#parts.attempt;
+    return this.#deps.attempt;
   }
 
   /** The replicas that have not been killed. */
   get running(): Group {
-    return this.#parts.fleet.running();
+    return this.#deps.fleet.running();
   }
 
   /** The running replicas that have said hello. */
   get listening(): Group {
-    return this.#parts.fleet.listening();
+    return this.#deps.fleet.listening();
   }
 
   get reachedTest(): boolean {
@@ -97,7 +97,7 @@ export class Cluster {
   /** Records what the step has just done or seen, for the report and the trace. */
   describe(text: string): void {
     this.staged.push(text);
-    this.#parts.observe({ type: "annotation", at: this.clock.now, topic: STEP_TOPICS.staged, text });
+    this.#deps.observe({ type: "annotation", at: this.clock.now, topic: STEP_TOPICS.staged, text });
   }
 
   /** Marks the end of the setup. Any later failure is reported with this step's rule. */
@@ -106,7 +106,7 @@ export class Cluster {
   }
 
   kill(...ids: Group): void {
-    const { fleet, observe } = this.#parts;
+    const { fleet, observe } = this.#deps;
     for (const replica of ids) {
       fleet.kill(replica);
       observe({ type: "kill", at: this.clock.now, replica });
@@ -124,7 +124,7 @@ export class Cluster {
 
   /** Sets the network topology: two replicas are connected only if they share a group. Groups may overlap. */
   connect(...groups: readonly Group[]): void {
-    this.#parts.network.connect(groups, this.clock.now);
+    this.#deps.network.connect(groups, this.clock.now);
   }
 
   /** Splits the network between `ids` and the others. */
@@ -133,12 +133,12 @@ export class Cluster {
   }
 
   heal(): void {
-    this.#parts.network.heal(this.clock.now);
+    this.#deps.network.heal(this.clock.now);
   }
 
   /** Lets `interceptor` delay or drop each message between connected replicas, until `stopIntercepting`. */
   intercept(interceptor: Interceptor): void {
-    this.#parts.network.interceptor = interceptor;
+    this.#deps.network.interceptor = interceptor;
   }
 
   /**
@@ -147,13 +147,13 @@ export class Cluster {
    */
   release(heldMs = 0): { repeatFrom(sender: CourseAddress): void } {
     const { now } = this.clock;
-    const deliverAgain = this.#parts.network.release({ sentBy: now - heldMs }, now);
+    const deliverAgain = this.#deps.network.release({ sentBy: now - heldMs }, now);
     return { repeatFrom: (sender) => deliverAgain(sender, this.clock.now) };
   }
 
   /** Lets messages pass again, and releases the held ones. */
   stopIntercepting(): void {
-    this.#parts.network.interceptor = undefined;
+    this.#deps.network.interceptor = undefined;
     this.release();
   }
 
@@ -179,8 +179,10 @@ export class Cluster {
   #poll(among: Group): void {
     const { traffic, client, pollKey } = this;
     const leader = traffic.latestLeader(among);
-    const unsure = among.filter((id) => leader === undefined || (id !== leader && traffic.namedBy(id) !== leader));
-    for (const id of [leader, unsure[this.#polls++ % unsure.length]]) {
+    const nonFollowers = among.filter(
+      (id) => leader === undefined || (id !== leader && traffic.leaderReportedBy(id) !== leader),
+    );
+    for (const id of [leader, nonFollowers[this.#polls++ % nonFollowers.length]]) {
       if (id === undefined) continue;
       if (pollKey === undefined) client.put(id);
       // Don't check the value: a later step tests stale reads, and this step's advice would not apply.
@@ -189,7 +191,7 @@ export class Cluster {
   }
 
   #setPaused(ids: Group, paused: boolean): void {
-    const { fleet, observe } = this.#parts;
+    const { fleet, observe } = this.#deps;
     for (const replica of ids) {
       fleet.setPaused(replica, paused);
       observe({ type: paused ? "pause" : "resume", at: this.clock.now, replica });

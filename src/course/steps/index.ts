@@ -3,4 +3,4 @@ export { STEPS } from "./catalogue/index.ts";
 export { protocolOf, stepsFor } from "./protocols.ts";
 export { runSteps } from "./run-steps.ts";
 export type { Step } from "./step.ts";
-export { isJudged, type JudgedStep, type StepResult } from "./step-result.ts";
+export { type CompletedStep, isCompleted, type StepResult } from "./step-result.ts";

@@ -5,22 +5,26 @@ import type { Attempt } from "./attempt.ts";
 export type StepVerdict = "passed" | "failed" | "not-staged";
 
 /** A verdict, and the attempt to show in the report. */
-export interface Judgement<Shown> {
+export interface StepDecision<T> {
   readonly verdict: StepVerdict;
-  readonly shown: Shown;
+  readonly decidingAttempt: T;
 }
 
 /** Returns the verdict for the attempts so far, or undefined if another attempt is needed. */
-export function judgeAttempts<Made extends Attempt>(
+export function decideVerdict<Made extends Attempt>(
   attempts: readonly Made[],
   attemptsMax = 5,
-): Judgement<Made> | undefined {
+): StepDecision<Made> | undefined {
   const last = attempts.at(-1);
   if (last === undefined) return undefined;
-  if (last.outcome === "passed") return { verdict: "passed", shown: last };
-  if (last.outcome !== "stuck" && last.outcome !== "not-staged") return { verdict: "failed", shown: last };
+  if (last.outcome === "passed") return { verdict: "passed", decidingAttempt: last };
+  if (last.outcome !== "stuck" && last.outcome !== "not-staged") return { verdict: "failed", decidingAttempt: last };
   const stuck = attempts.filter(({ outcome }) => outcome === "stuck");
-  if (stuck.length >= 2) return { verdict: "failed", shown: stuck.findLast(({ reachedTest }) => reachedTest) ?? last };
+  if (stuck.length >= 2)
+    return { verdict: "failed", decidingAttempt: stuck.findLast(({ reachedTest }) => reachedTest) ?? last };
   if (attempts.length < attemptsMax) return undefined;
-  return { verdict: "not-staged", shown: attempts.findLast(({ outcome }) => outcome === "not-staged") ?? last };
+  return {
+    verdict: "not-staged",
+    decidingAttempt: attempts.findLast(({ outcome }) => outcome === "not-staged") ?? last,
+  };
 }

@@ -6,7 +6,7 @@ import type { TraceEvent, VerdictEvent } from "../../lab/trace/index.ts";
 import { ProcessHost } from "../runner/processes/process-host.ts";
 import type { ReplicaCommand } from "../runner/processes/replica-command.ts";
 import { runCooperatively } from "../runner/processes/run-cooperatively.ts";
-import { inDirectory, RESULT_FILE } from "../runner/processes/run-directory.ts";
+import { RESULT_FILE, wrapDirectoryErrors } from "../runner/processes/run-directory.ts";
 import { runEventOf } from "../runner/run-event.ts";
 import type { Attempt } from "./attempt.ts";
 import { protocolOf } from "./protocols.ts";
@@ -55,16 +55,16 @@ export async function attemptOnProcesses(step: Step, options: AttemptOptions): P
   const { replicas, clients } = protocol;
   const durationMs = await host.run({ ...runEventOf(config, { seed, producer, replay }), replicas, clients });
   await host.stop();
-  const attempt = await runCooperatively(host.world.reviewing(trace, () => host.now()));
+  const attempt = await runCooperatively(host.world.review(trace, () => host.now()));
   host.close(verdictEventOf(step, attempt, { at: host.now(), endedAt: durationMs }));
   const notes = [...attempt.notes, ...hostNotes(host.world, attempt)];
   const exception = firstException(exceptions, durationMs);
-  const recorded = { ...reworded({ ...attempt, notes }, protocol), exception, directory, durationMs };
-  inDirectory(() => writeFileSync(path.join(directory, RESULT_FILE), `${JSON.stringify(recorded, null, 2)}\n`));
+  const recorded = { ...rewordAttempt({ ...attempt, notes }, protocol), exception, directory, durationMs };
+  wrapDirectoryErrors(() => writeFileSync(path.join(directory, RESULT_FILE), `${JSON.stringify(recorded, null, 2)}\n`));
   return recorded;
 }
 
-function reworded(attempt: Attempt, { reword }: StepProtocol): Attempt {
+function rewordAttempt(attempt: Attempt, { reword }: StepProtocol): Attempt {
   const { staged, observed, proof, otherAdvice, notes } = attempt;
   return {
     ...attempt,
@@ -92,8 +92,8 @@ function verdictEventOf(
  */
 function firstException({ first }: Exceptions, endedAt: number): string | undefined {
   if (first === undefined || first.at > endedAt) return undefined;
-  const place = first.place === undefined ? "" : ` (${first.place})`;
-  return `At ${seconds(first.at)}, ${first.replica} printed an exception: ${first.text}${place}`;
+  const location = first.place === undefined ? "" : ` (${first.place})`;
+  return `At ${seconds(first.at)}, ${first.replica} printed an exception: ${first.text}${location}`;
 }
 
 /**
@@ -102,6 +102,8 @@ function firstException({ first }: Exceptions, endedAt: number): string | undefi
  */
 function hostNotes({ verdicts }: StepWorld<Buffer>, { outcome }: Attempt): readonly string[] {
   const relevant = verdicts.list().filter(({ code }) => code !== "datagrams-lost" || outcome !== "passed");
-  const firsts = relevant.filter((verdict) => verdict === relevant.find(({ code }) => code === verdict.code));
-  return firsts.map(({ replica = "The", code, text }) => `${replica}${code === "datagrams-lost" ? ":" : ""} ${text}.`);
+  const firstOfEachCode = relevant.filter((verdict) => verdict === relevant.find(({ code }) => code === verdict.code));
+  return firstOfEachCode.map(
+    ({ replica = "The", code, text }) => `${replica}${code === "datagrams-lost" ? ":" : ""} ${text}.`,
+  );
 }

@@ -9,58 +9,58 @@
 import type { Steps } from "../../base/index.ts";
 import {
   type Evidence,
-  examiningStep,
+  examineStepTrace,
   type MistakeKind,
   mistakeOf,
   Recording,
   type StepEvidence,
 } from "../../lab/explain/index.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
-import { type Attempt, concernsRule } from "./attempt.ts";
+import { type Attempt, failedAfterSetup } from "./attempt.ts";
 import { STEPS } from "./catalogue/index.ts";
 import { type Step, withholdsAdvice } from "./step.ts";
 
 /** The steps up to this one let a leader answer from its own map, without a log. */
-const LAST_WITHOUT_LOG = "store";
+const LAST_STEP_WITHOUT_LOG = "store";
 
-const GUESS = "That is a guess, because the tester cannot reliably interpret your message types and fields.";
+const GUESS_CAVEAT = "That is a guess, because the tester cannot reliably interpret your message types and fields.";
 
 const NO_REPLIES_ADVICE =
   "Your replicas already start elections. Log every incoming message, to check that a vote request reaches its " +
   "handler, and that the handler sends a reply. In the course's protocol, each datagram is one complete message, " +
   "and need not end with a newline.";
 
-const EVENTS_PER_TURN = 2000;
+const EVENTS_PER_YIELD = 2000;
 
 /** Returns the attempt, updated with the findings from its trace. The trace must begin with its run event. */
-export function* reviewing(step: Step, attempt: Attempt, trace: readonly TraceEvent[]): Steps<Attempt> {
+export function* reviewAttempt(step: Step, attempt: Attempt, trace: readonly TraceEvent[]): Steps<Attempt> {
   const recording = new Recording();
-  for (const [place, event] of trace.entries()) {
+  for (const [index, event] of trace.entries()) {
     recording.add(event);
-    if (place % EVENTS_PER_TURN === 0) yield;
+    if (index % EVENTS_PER_YIELD === 0) yield;
   }
-  return reviewed(step, attempt, yield* examiningStep(recording));
+  return applyEvidence(step, attempt, yield* examineStepTrace(recording));
 }
 
-function reviewed(step: Step, seen: Attempt, evidence: StepEvidence): Attempt {
+function applyEvidence(step: Step, original: Attempt, evidence: StepEvidence): Attempt {
   const { election, earlyAnswer, wrongGet } = evidence;
-  const doubts = election?.isCertain === false ? [`${election.text} ${GUESS}`] : [];
-  const attempt = withCrash(step, { ...seen, notes: [...seen.notes, ...doubts] }, evidence);
+  const uncertainNotes = election?.isCertain === false ? [`${election.text} ${GUESS_CAVEAT}`] : [];
+  const attempt = withCrash(step, { ...original, notes: [...original.notes, ...uncertainNotes] }, evidence);
   const breach = [election, ...(needsLog(step) ? [earlyAnswer, wrongGet] : [])].find((each) => each?.isCertain);
-  if (withholdsAdvice(step, attempt)) return breach === undefined ? attempt : failedBy(breach, attempt);
+  if (withholdsAdvice(step, attempt)) return breach === undefined ? attempt : withProvenFailure(breach, attempt);
   if (breach !== undefined) {
     const otherAdvice = adviceForViolation(step, attempt, { breach, evidence });
-    return { ...failedBy(breach, attempt), ...(otherAdvice !== undefined && { otherAdvice }) };
+    return { ...withProvenFailure(breach, attempt), ...(otherAdvice !== undefined && { otherAdvice }) };
   }
   if (attempt.outcome === "stuck" && evidence.noReplies !== undefined)
     return { ...attempt, proof: evidence.noReplies.text, otherAdvice: NO_REPLIES_ADVICE };
-  const facts = concernsRule(attempt) ? refutation(step, attempt, evidence) : undefined;
-  if (facts === undefined) return attempt;
-  const suspects = facts.fitting
+  const counterEvidence = failedAfterSetup(attempt) ? findCounterEvidence(step, attempt, evidence) : undefined;
+  if (counterEvidence === undefined) return attempt;
+  const possibleCauses = counterEvidence.fitting
     .map(mistakeOf)
     .map(({ mistake, check }) => `Possible: ${mistake}. To check, ${check}.`);
-  const otherAdvice = ["A violation of this step's rule would not explain this trace.", ...suspects].join("\n");
-  return { ...attempt, proof: facts.text, otherAdvice };
+  const otherAdvice = ["A violation of this step's rule would not explain this trace.", ...possibleCauses].join("\n");
+  return { ...attempt, proof: counterEvidence.text, otherAdvice };
 }
 
 /** Adds a crashed replica's stderr, and a note if the error itself points to the mistake that the step tests. */
@@ -72,7 +72,7 @@ function withCrash(step: Step, attempt: Attempt, { crash }: StepEvidence): Attem
   return { ...attempt, stderr, notes: [...attempt.notes, `The error suggests that ${mistake}. ${advice}`] };
 }
 
-function failedBy({ text: proof }: Evidence, attempt: Attempt): Attempt {
+function withProvenFailure({ text: proof }: Evidence, attempt: Attempt): Attempt {
   const { outcome } = attempt;
   if (outcome === "passed" || outcome === "not-staged") return { ...attempt, outcome: "wrong", observed: proof, proof };
   return { ...attempt, outcome: outcome === "stuck" ? "wrong" : outcome, proof };
@@ -89,15 +89,19 @@ function adviceForViolation(
   { breach: { fitting }, evidence }: { readonly breach: Evidence; readonly evidence: StepEvidence },
 ): string | undefined {
   const advice = fitting.map((kind) => mistakeOf(kind).advice).join(" ");
-  if (!concernsRule(attempt) || !step.symptoms.includes(attempt.outcome)) return advice;
+  if (!failedAfterSetup(attempt) || !step.symptoms.includes(attempt.outcome)) return advice;
   if (attempt.outcome === "wrong" && fitting.some((kind) => isTestedBy(step, kind))) return undefined;
   const isExplained = fitting.some((kind) => kind === evidence.wrongGet?.fitting[0]);
-  if (isExplained || refutation(step, attempt, evidence) !== undefined) return advice;
+  if (isExplained || findCounterEvidence(step, attempt, evidence) !== undefined) return advice;
   return undefined;
 }
 
 /** Returns evidence that the failure was not caused by a violation of the step's rule, if there is any. */
-function refutation(step: Step, { outcome }: Attempt, { wrongGet, leaderless }: StepEvidence): Evidence | undefined {
+function findCounterEvidence(
+  step: Step,
+  { outcome }: Attempt,
+  { wrongGet, leaderless }: StepEvidence,
+): Evidence | undefined {
   if (outcome !== "stuck") return wrongGet?.refuted.some((kind) => isTestedBy(step, kind)) ? wrongGet : undefined;
   // Without a leader, the only log rule that applies is the voters' up-to-date check.
   return needsLog(step) && !isTestedBy(step, "vote-without-log-check") ? leaderless : undefined;
@@ -109,6 +113,6 @@ function isTestedBy({ name }: Step, kind: MistakeKind): boolean {
 
 /** Whether the step expects the replicas to replicate a log. */
 export function needsLog({ name }: Step): boolean {
-  const placeOf = (wanted: string) => STEPS.findIndex((step) => step.name === wanted);
-  return placeOf(name) > placeOf(LAST_WITHOUT_LOG);
+  const stepIndex = (wanted: string) => STEPS.findIndex((step) => step.name === wanted);
+  return stepIndex(name) > stepIndex(LAST_STEP_WITHOUT_LOG);
 }

@@ -6,10 +6,10 @@ import { rm } from "node:fs/promises";
 import path from "node:path";
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import type { ReplicaCommand } from "../runner/processes/replica-command.ts";
-import { judgeAttempts } from "./judgement.ts";
+import { decideVerdict } from "./judgement.ts";
 import { attemptOnProcesses } from "./process-attempt.ts";
 import type { Step } from "./step.ts";
-import type { InapplicableStep, JudgedStep, RecordedAttempt, StepResult } from "./step-result.ts";
+import type { CompletedStep, InapplicableStep, RecordedAttempt, StepResult } from "./step-result.ts";
 
 /** The options of `runSteps`. */
 export interface StepsOptions {
@@ -27,7 +27,7 @@ export interface StepsOptions {
   /** The command that runs a step again. */
   replayOf(step: Step): string;
   /** Receives every event of every attempt. Attempts count from 1. */
-  observe(event: TraceEvent, of: { readonly step: Step; readonly attempt: number }): void;
+  observe(event: TraceEvent, source: { readonly step: Step; readonly attempt: number }): void;
   /** Receives the results in the order of the steps. */
   onResult(result: StepResult): void;
 }
@@ -51,7 +51,7 @@ class StepSequence {
   /**
    * The steps whose first attempt did not pass, and that have no verdict yet. No new step starts while there are any.
    */
-  readonly #inDoubt = new Set<Step>();
+  readonly #undecidedSteps = new Set<Step>();
 
   constructor(steps: readonly Step[], options: StepsOptions) {
     this.#steps = steps;
@@ -63,7 +63,7 @@ class StepSequence {
     try {
       for (const step of this.#steps) {
         let result: StepResult | undefined = inapplicable(step);
-        if (result === undefined) result = await this.#judge(step);
+        if (result === undefined) result = await this.#runUntilVerdict(step);
         results.push(result);
         this.#options.onResult(result);
         if (result.verdict === "failed" && !this.#options.continues) break;
@@ -77,27 +77,27 @@ class StepSequence {
   }
 
   /** Runs attempts of a step until they yield a verdict. */
-  async #judge(step: Step): Promise<JudgedStep> {
+  async #runUntilVerdict(step: Step): Promise<CompletedStep> {
     const first = this.#firstAttempts.get(step) ?? this.#startFirst(step);
     this.#startAhead();
     const attempts = [await first];
-    let judgement = judgeAttempts(attempts, step.attemptsMax);
-    while (judgement === undefined) {
+    let decision = decideVerdict(attempts, step.attemptsMax);
+    while (decision === undefined) {
       await Promise.allSettled(this.#firstAttempts.values());
       attempts.push(await this.#attempt(step, attempts.length + 1));
-      judgement = judgeAttempts(attempts, step.attemptsMax);
+      decision = decideVerdict(attempts, step.attemptsMax);
     }
-    this.#inDoubt.delete(step);
+    this.#undecidedSteps.delete(step);
     const { run: _, ...texts } = step;
-    const { verdict, shown: attempt } = judgement;
+    const { verdict, decidingAttempt: attempt } = decision;
     const otherAttempts = attempts.filter((other) => other !== attempt);
     return { ...texts, verdict, attempt, otherAttempts, replay: this.#options.replayOf(step) };
   }
 
   #startAhead(): void {
-    if (this.#inDoubt.size > 0 || this.#abort.signal.aborted) return;
+    if (this.#undecidedSteps.size > 0 || this.#abort.signal.aborted) return;
     const waiting = this.#steps.filter((step) => !this.#firstAttempts.has(step) && !inapplicable(step));
-    // Ignore errors here: `#judge` awaits the same promise when it reaches the step, and throws then.
+    // Ignore errors here: `#runUntilVerdict` awaits the same promise when it reaches the step, and throws then.
     for (const step of waiting.slice(0, this.#options.jobs - this.#running)) this.#startFirst(step).catch(() => {});
   }
 
@@ -105,7 +105,7 @@ class StepSequence {
     this.#running++;
     const first = this.#attempt(step, 1).then((attempt) => {
       this.#running--;
-      if (attempt.outcome !== "passed") this.#inDoubt.add(step);
+      if (attempt.outcome !== "passed") this.#undecidedSteps.add(step);
       this.#startAhead();
       return attempt;
     });

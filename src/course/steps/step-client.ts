@@ -13,7 +13,7 @@ import {
   sendRequest,
   traceAnswer,
 } from "../runner/world/client-link.ts";
-import { AttemptEnded, wrong } from "./attempt.ts";
+import { AttemptEnded, failAsWrong } from "./attempt.ts";
 
 /** A request that was sent once, to one replica. */
 export interface Request {
@@ -27,7 +27,7 @@ export interface Request {
 }
 
 /** Generates the keys, values and message IDs of one attempt. */
-export interface RequestTexts {
+export interface RequestGenerator {
   key(): string;
   /** A protocol may ignore `length`. */
   value(length?: number): string;
@@ -37,7 +37,7 @@ export interface RequestTexts {
 interface ClientOptions {
   readonly random: Prng;
   readonly now: () => number;
-  readonly protocol: { readonly clients: readonly CourseAddress[]; requestTexts(random: Prng): RequestTexts };
+  readonly protocol: { readonly clients: readonly CourseAddress[]; requestTexts(random: Prng): RequestGenerator };
 }
 
 interface SentRequest extends Request {
@@ -59,7 +59,7 @@ export function isOk({ answer }: Request): boolean {
 export class StepClient<Packet> {
   readonly #link: ClientLink<Packet>;
   readonly #random: Prng;
-  readonly #texts: RequestTexts;
+  readonly #generator: RequestGenerator;
   readonly #clients: readonly CourseAddress[];
   readonly #now: () => number;
   readonly #byMid = new Map<string, SentRequest>();
@@ -69,7 +69,7 @@ export class StepClient<Packet> {
   constructor(link: ClientLink<Packet>, { random, now, protocol }: ClientOptions) {
     this.#link = link;
     this.#random = random;
-    this.#texts = protocol.requestTexts(random);
+    this.#generator = protocol.requestTexts(random);
     this.#clients = protocol.clients;
     this.#now = now;
   }
@@ -80,12 +80,12 @@ export class StepClient<Packet> {
   }
 
   newKey(): string {
-    return this.#texts.key();
+    return this.#generator.key();
   }
 
   /** Sends a put of a new value. Key and value look like those of the course, unless a `length` is given. */
   put(to: CourseAddress, { key = this.newKey(), length }: PutOptions = {}): Request {
-    const put = this.#send({ type: "put", to, key, value: this.#texts.value(length), checksValue: false });
+    const put = this.#send({ type: "put", to, key, value: this.#generator.value(length), checksValue: false });
     this.#putsByKey.set(key, [...(this.#putsByKey.get(key) ?? []), put]);
     return put;
   }
@@ -109,7 +109,7 @@ export class StepClient<Packet> {
     this.#traceReturn(request, { replica: from, answer });
     if (answer.type !== "ok") return;
     if (request.type === "put")
-      this.#prove(request, `${from} acknowledged a put of the value ${quoted(request.value)}`);
+      this.#markApplied(request, `${from} acknowledged a put of the value ${quoted(request.value)}`);
     else if (request.checksValue) this.#checkValue(request, { from, value: answer.value ?? "" });
   }
 
@@ -118,7 +118,7 @@ export class StepClient<Packet> {
     const order = ++this.#order;
     const client = this.#clientOf(key);
     const request: SentRequest = { ...fields, client, order, answer: undefined, state: "waiting", proof: undefined };
-    const envelope = { src: client, dst: to, leader: to, MID: this.#texts.mid(), key };
+    const envelope = { src: client, dst: to, leader: to, MID: this.#generator.mid(), key };
     const message: RequestDatagram = type === "get" ? { ...envelope, type } : { ...envelope, type, value };
     this.#byMid.set(envelope.MID, request);
     const at = this.#now();
@@ -135,20 +135,21 @@ export class StepClient<Packet> {
 
   #checkValue(get: SentRequest, { from, value }: { from: CourseAddress; value: string }): void {
     const puts = this.#putsByKey.get(get.key) ?? [];
-    const seen = puts.find((put) => put.value === value);
-    const seenSince = seen === undefined ? 0 : (seen.proof?.order ?? Number.POSITIVE_INFINITY);
-    const missed = puts.findLast(({ order, proof }) => order > seenSince && proof && proof.order < get.order);
+    const observedPut = puts.find((put) => put.value === value);
+    const observedAppliedBy = observedPut === undefined ? 0 : (observedPut.proof?.order ?? Number.POSITIVE_INFINITY);
+    const missed = puts.findLast(({ order, proof }) => order > observedAppliedBy && proof && proof.order < get.order);
     if (missed?.proof !== undefined) {
-      const returned = seen === undefined ? quoted(value) : `the older value ${quoted(value)}`;
-      wrong(
+      const returned = observedPut === undefined ? quoted(value) : `the older value ${quoted(value)}`;
+      failAsWrong(
         `${missed.proof.text}. At ${seconds(this.#now())}, ${from} answered a later get of its key with ${returned}.`,
       );
     }
-    if (seen !== undefined) this.#prove(seen, `${from} answered a get with ${quoted(value)}`);
-    else if (value !== "") wrong(`${from} answered a get with ${quoted(value)}, which was never put under that key.`);
+    if (observedPut !== undefined) this.#markApplied(observedPut, `${from} answered a get with ${quoted(value)}`);
+    else if (value !== "")
+      failAsWrong(`${from} answered a get with ${quoted(value)}, which was never put under that key.`);
   }
 
-  #prove(put: SentRequest, event: string): void {
+  #markApplied(put: SentRequest, event: string): void {
     put.proof ??= { order: ++this.#order, text: `At ${seconds(this.#now())}, ${event}` };
   }
 

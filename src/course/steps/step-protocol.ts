@@ -4,7 +4,7 @@ import { type CourseAddress, clientIds, replicaIds } from "../protocol.ts";
 import { randomKey, randomMid } from "../runner/config/schedule.ts";
 import type { LineProtocol } from "../runner/processes/line-protocol.ts";
 import type { Step } from "./step.ts";
-import type { RequestTexts } from "./step-client.ts";
+import type { RequestGenerator } from "./step-client.ts";
 
 /** Every step has this many replicas, as the course's configs do. */
 export const STEP_REPLICAS = 5;
@@ -17,7 +17,7 @@ export interface StepProtocol {
   readonly progressMs: number;
   /** Whether the limits of the course's grader apply to these replicas. */
   readonly isGraded: boolean;
-  requestTexts(random: Prng): RequestTexts;
+  requestTexts(random: Prng): RequestGenerator;
   /** Creates the translator for one attempt. If absent, the replicas use the course's protocol over UDP. */
   newLines?(): LineProtocol;
   /** Returns the step with its name and texts adapted to this protocol. */

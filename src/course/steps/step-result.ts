@@ -14,7 +14,7 @@ export interface RecordedAttempt extends Attempt {
 }
 
 /** A step that has run. */
-export interface JudgedStep extends Omit<Step, "run"> {
+export interface CompletedStep extends Omit<Step, "run"> {
   readonly verdict: StepVerdict;
   /** The attempt that determined the verdict. */
   readonly attempt: RecordedAttempt;
@@ -35,15 +35,15 @@ export interface InapplicableStep extends Pick<Step, "name" | "summary"> {
   readonly reason: string;
 }
 
-export type StepResult = JudgedStep | SkippedStep | InapplicableStep;
+export type StepResult = CompletedStep | SkippedStep | InapplicableStep;
 
 /** Whether a step has run. */
-export function isJudged(result: StepResult): result is JudgedStep {
+export function isCompleted(result: StepResult): result is CompletedStep {
   return result.verdict !== "not-run" && result.verdict !== "not-applicable";
 }
 
 /** Returns the total duration of all attempts at a step. */
 export function durationMsOf(result: StepResult): number {
-  if (!isJudged(result)) return 0;
+  if (!isCompleted(result)) return 0;
   return [result.attempt, ...result.otherAttempts].reduce((sum, { durationMs }) => sum + durationMs, 0);
 }

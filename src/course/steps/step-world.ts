@@ -5,16 +5,16 @@ import { durationText } from "../../lab/explain/index.ts";
 import { STEP_TOPICS, type TraceEvent } from "../../lab/trace/index.ts";
 import { type CourseAddress, NO_LEADER } from "../protocol.ts";
 import type { ReceivedDatagram } from "../runner/world/effects.ts";
-import { Fleet, type Sending } from "../runner/world/fleet.ts";
+import { Fleet, type SendInfo } from "../runner/world/fleet.ts";
 import type { HostedWorld, WorldObservers } from "../runner/world/hosted-world.ts";
 import { CourseNetwork, RELIABLE_NETWORK } from "../runner/world/network.ts";
 import { Counts } from "../runner/world/statistics.ts";
-import { type Remark, Verdicts } from "../runner/world/verdicts.ts";
-import { type Attempt, AttemptEnded, concernsRule, confirm, type Script } from "./attempt.ts";
+import { type VerdictOccurrence, Verdicts } from "../runner/world/verdicts.ts";
+import { type Attempt, AttemptEnded, assume, failedAfterSetup, type Script } from "./attempt.ts";
 import { Cluster } from "./cluster.ts";
 import { protocolOf } from "./protocols.ts";
-import { needsLog, reviewing } from "./review.ts";
-import { adviceAfter, type Step, withholdsAdvice } from "./step.ts";
+import { needsLog, reviewAttempt } from "./review.ts";
+import { adviceForAttempt, type Step, withholdsAdvice } from "./step.ts";
 import { StepClient } from "./step-client.ts";
 import { STALLED_SHARE_MAX, StepClock, TICK_MS } from "./step-clock.ts";
 import type { StepProtocol } from "./step-protocol.ts";
@@ -24,9 +24,9 @@ import { Traffic } from "./traffic.ts";
 const DATAGRAMS_MAX = 200_000;
 
 /** The number of duplicate responses that triggers a note. A new leader may legitimately repeat a few. */
-const DUPLICATES_NOTED = 200;
+const DUPLICATES_NOTE_THRESHOLD = 200;
 
-const HIDDEN_VALUES =
+const HIDDEN_VALUES_NOTE =
   "The tester tracks a put by its value, but found no value in the messages between replicas. If your log entries " +
   "are binary or compressed, send them as plain JSON while you run the steps.";
 
@@ -48,7 +48,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   readonly verdicts = new Verdicts();
   readonly #clock = new StepClock();
   readonly #protocol: StepProtocol;
-  readonly #doubt: StepWorldOptions["doubt"];
+  readonly #leaderCaveat: StepWorldOptions["doubt"];
   readonly #traffic: Traffic;
   readonly #network: CourseNetwork<Packet>;
   readonly #client: StepClient<Packet>;
@@ -60,12 +60,12 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   #nextTick = 0;
   #datagrams = 0;
   #hasInvalidMessage = false;
-  #end: Pick<Attempt, "outcome" | "observed"> | undefined;
+  #result: Pick<Attempt, "outcome" | "observed"> | undefined;
 
   constructor(step: Step, { seed, attempt = 1, isCancelled, doubt, observe, observeMessage }: StepWorldOptions) {
     const protocol = protocolOf(step);
     this.#protocol = protocol;
-    this.#doubt = doubt;
+    this.#leaderCaveat = doubt;
     this.fleet = new Fleet(protocol.replicas, (sending) => this.#holdUntilHello(sending));
     this.#traffic = new Traffic(protocol.replicas);
     const { fleet, counts } = this;
@@ -110,39 +110,39 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   exited(replica: CourseAddress, how: string, now: number): void {
     if (!this.fleet.isRunning(replica)) return;
     this.#resumeAfter(now, () => {
-      this.fleet.end(replica, "died");
+      this.fleet.markStopped(replica, "died");
       this.#observe({ type: "crash", at: now, replica, detail: how });
       throw new AttemptEnded("exited", `${replica} exited unexpectedly: ${how}`);
     });
   }
 
   nextDeadline(): number {
-    return this.#end === undefined ? this.#nextTick : Number.POSITIVE_INFINITY;
+    return this.#result === undefined ? this.#nextTick : Number.POSITIVE_INFINITY;
   }
 
   advance(now: number): void {
     this.#resumeAfter(now, () => {
       this.#nextTick = now + TICK_MS;
-      confirm(!this.#isCancelled?.(), "The attempt was cancelled.");
+      assume(!this.#isCancelled?.(), "The attempt was cancelled.");
     });
   }
 
-  remark(remark: Remark): void {
+  remark(remark: VerdictOccurrence): void {
     this.verdicts.add(remark);
   }
 
   /** Returns the script's result, before the trace is reviewed. The attempt must have finished. */
   attempt(): Attempt {
-    assert(this.#end !== undefined, "the attempt has finished");
+    assert(this.#result !== undefined, "the attempt has finished");
     const { reachedTest, staged } = this.#cluster;
     const notes = [...this.#cluster.notes];
     const { duplicates } = this.counts;
-    const repeated = `The replicas sent ${duplicates} duplicate responses. This is allowed, but the grader counts duplicates.`;
-    if (this.#protocol.isGraded && duplicates >= DUPLICATES_NOTED) notes.push(repeated);
-    if (this.#end.outcome === "not-staged" && this.#traffic.hidesValues && needsLog(this.#step))
-      notes.push(HIDDEN_VALUES);
+    const duplicatesNote = `The replicas sent ${duplicates} duplicate responses. This is allowed, but the grader counts duplicates.`;
+    if (this.#protocol.isGraded && duplicates >= DUPLICATES_NOTE_THRESHOLD) notes.push(duplicatesNote);
+    if (this.#result.outcome === "not-staged" && this.#traffic.hidesValues && needsLog(this.#step))
+      notes.push(HIDDEN_VALUES_NOTE);
     return {
-      ...this.#end,
+      ...this.#result,
       ...(this.#hasInvalidMessage && { hasInvalidMessage: true }),
       reachedTest,
       staged,
@@ -153,9 +153,9 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   /**
    * Reviews the finished attempt against its trace, and returns the result. Findings are traced at the time `now()`.
    */
-  *reviewing(trace: readonly TraceEvent[], now: () => number): Steps<Attempt> {
+  *review(trace: readonly TraceEvent[], now: () => number): Steps<Attempt> {
     const unreviewed = this.attempt();
-    const attempt = yield* reviewing(this.#step, unreviewed, trace);
+    const attempt = yield* reviewAttempt(this.#step, unreviewed, trace);
     const { proof, otherAdvice } = attempt;
     const at = now();
     if (proof !== undefined) {
@@ -164,7 +164,9 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
       this.#observe({ type: "annotation", at, topic: STEP_TOPICS.proof, text: proof });
     }
     if (withholdsAdvice(this.#step, attempt)) return attempt;
-    const ownAdvice = concernsRule(attempt) ? `${this.#step.rule} ${adviceAfter(this.#step, attempt)}` : undefined;
+    const ownAdvice = failedAfterSetup(attempt)
+      ? `${this.#step.rule} ${adviceForAttempt(this.#step, attempt)}`
+      : undefined;
     const text = otherAdvice ?? ownAdvice;
     if (text !== undefined) this.#observe({ type: "annotation", at, topic: STEP_TOPICS.advice, text });
     return attempt;
@@ -172,7 +174,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
 
   /** Handles an event, and then runs the script up to its next wait. Either can end the attempt. */
   #resumeAfter(now: number, handleEvent: () => void): void {
-    if (this.#end !== undefined) return;
+    if (this.#result !== undefined) return;
     this.#clock.advanceTo(now);
     try {
       handleEvent();
@@ -188,20 +190,20 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   #handle(from: CourseAddress, { parsed, packet, bytes, now }: ReceivedDatagram<Packet>): void {
     if (++this.#datagrams > DATAGRAMS_MAX) {
       const flood = `The replicas sent ${DATAGRAMS_MAX} datagrams in ${durationText(now)}`;
-      confirm(this.#protocol.isGraded, `${flood}, which is more than a step can record.`);
-      breach(`${flood}; the course's message limit is much lower.`);
+      assume(this.#protocol.isGraded, `${flood}, which is more than a step can record.`);
+      failAsProtocolViolation(`${flood}; the course's message limit is much lower.`);
     }
     switch (parsed.kind) {
       case "hello":
-        return this.fleet.ready(from);
+        return this.fleet.markReady(from);
       case "incorrect":
         return this.#rejectMessage(`${from} sent a message that breaks the protocol: ${parsed.reason}.`);
       case "answer":
-        this.#traffic.hearLeader(from, parsed.message.leader);
+        this.#traffic.recordReportedLeader(from, parsed.message.leader);
         return this.#client.receive(from, parsed.message, bytes);
       case "peer":
-        this.#traffic.hearLeader(from, parsed.message.leader);
-        this.#traffic.hear(from, { message: parsed.message, bytes }, now);
+        this.#traffic.recordReportedLeader(from, parsed.message.leader);
+        this.#traffic.recordPeerMessage(from, { message: parsed.message, bytes }, now);
         return this.#network.route(from, { message: parsed.message, packet, bytes }, now);
       default:
         return unreachable(parsed);
@@ -210,10 +212,10 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
 
   #rejectMessage(observed: string): never {
     this.#hasInvalidMessage = true;
-    breach(observed);
+    failAsProtocolViolation(observed);
   }
 
-  #holdUntilHello({ from, to, now }: Sending): "held" {
+  #holdUntilHello({ from, to, now }: SendInfo): "held" {
     const text = `was sent a message by ${from} before it had said hello; steps allow that, but the grader treats it as a crash`;
     this.remark({ severity: "warning", code: "message-before-hello", replica: to, at: now, text });
     return "held";
@@ -227,15 +229,15 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
     const dependsOnTiming = outcome === "stuck" || outcome === "not-staged";
     if (dependsOnTiming && this.verdicts.list().some(({ code }) => code === "send-failed"))
       return { outcome: "not-staged", observed: `The runner itself failed to send a message. ${message}` };
-    const doubt = dependsOnTiming ? this.#doubt?.() : undefined;
-    if (doubt !== undefined) return { outcome: "not-staged", observed: `${doubt} ${message}` };
+    const caveat = dependsOnTiming ? this.#leaderCaveat?.() : undefined;
+    if (caveat !== undefined) return { outcome: "not-staged", observed: `${caveat} ${message}` };
     if (!dependsOnTiming || stalledMs <= now * STALLED_SHARE_MAX) return { outcome, observed: message };
     const stalls = `the runner itself was stalled for ${durationText(stalledMs)} of ${durationText(now)}`;
     return { outcome: "not-staged", observed: `The machine was busy: ${stalls}. ${message}` };
   }
 
   #finish(end: Pick<Attempt, "outcome" | "observed">): void {
-    this.#end = end;
+    this.#result = end;
     this.fleet.emit({ type: "finish" });
     const at = this.#clock.now;
     const { outcome, observed: detail } = end;
@@ -245,6 +247,6 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   }
 }
 
-function breach(observed: string): never {
+function failAsProtocolViolation(observed: string): never {
   throw new AttemptEnded("protocol", observed);
 }

@@ -47,7 +47,7 @@ export function hasSymptom({ symptoms }: Pick<Step, "symptoms">, { outcome, proo
 }
 
 /** Returns the step's advice, with a caveat if the failure is not typical of the step's rule. */
-export function adviceAfter(step: Pick<Step, "symptoms" | "advice">, attempt: Attempt): string {
+export function adviceForAttempt(step: Pick<Step, "symptoms" | "advice">, attempt: Attempt): string {
   const { advice } = step;
   if (hasSymptom(step, attempt)) return advice;
   return `Breaking this rule usually has a different symptom, so first look for another cause in the logs. For the rule itself: ${advice}`;

@@ -11,11 +11,11 @@ function elected({ ask, askNames, beat, beatNames }: Record<"ask" | "askNames" |
   let now = 0;
   const send = (src: string, type: string, leader: string, dst = "FFFF") => {
     now += dst === "FFFF" ? 200 : 1;
-    traffic.hearLeader(src, leader);
-    traffic.hear(src, { message: { src, dst, leader, type }, bytes: 100 }, now);
+    traffic.recordReportedLeader(src, leader);
+    traffic.recordPeerMessage(src, { message: { src, dst, leader, type }, bytes: 100 }, now);
   };
   send("0000", ask, askNames);
-  for (const id of ids) traffic.hearLeader(id, "0000");
+  for (const id of ids) traffic.recordReportedLeader(id, "0000");
   send("0000", beat, beatNames);
   return { traffic, send };
 }
@@ -30,22 +30,22 @@ for (const [habit, change] of Object.entries({
 })) {
   test(`Traffic counts one election and one heartbeat with ${habit}`, () => {
     const { traffic } = elected({ ...USUAL, ...change });
-    assert.deepEqual(traffic.of("0000"), { messages: 8, campaigns: 1, heartbeats: 1, ledLast: true });
+    assert.deepEqual(traffic.activityOf("0000"), { messages: 8, campaigns: 1, heartbeats: 1, ledLast: true });
   });
 }
 
 test("Traffic detects an election by a deposed leader that still reports itself as the leader", () => {
   const { traffic, send } = elected(USUAL);
-  for (const id of ["0001", "0002", "0003"]) traffic.hearLeader(id, "0001");
+  for (const id of ["0001", "0002", "0003"]) traffic.recordReportedLeader(id, "0001");
   send("0000", "rv", "0000");
-  assert.deepEqual([traffic.of("0000").campaigns, traffic.latestLeader(["0000"])], [2, undefined]);
+  assert.deepEqual([traffic.activityOf("0000").campaigns, traffic.latestLeader(["0000"])], [2, undefined]);
 });
 
 test("Traffic does not count replies to three replicas as an election if all messages have one type", () => {
   const { traffic, send } = elected({ ...USUAL, beat: "rv" });
   for (const to of ["0000", "0002", "0003"]) send("0001", "rv", "0000", to);
   send("0001", "rv", "FFFF", "0002");
-  assert.equal(traffic.of("0001").campaigns, 0);
+  assert.equal(traffic.activityOf("0001").campaigns, 0);
 });
 
 for (const [field, isValue] of [
@@ -62,7 +62,11 @@ for (const [field, isValue] of [
   test(`the field ${JSON.stringify(field)} ${isValue ? "carries" : "does not carry"} the value 700001`, () => {
     const traffic = new Traffic(replicaIds(5));
     const sentTo = traffic.track("0000", "700001");
-    traffic.hear("0000", { message: { src: "0000", dst: "0001", leader: "0000", type: "ae", field }, bytes: 100 }, 0);
+    traffic.recordPeerMessage(
+      "0000",
+      { message: { src: "0000", dst: "0001", leader: "0000", type: "ae", field }, bytes: 100 },
+      0,
+    );
     assert.equal(sentTo.has("0001"), isValue);
   });
 }

@@ -17,25 +17,25 @@ export interface Activity {
   /** Rounds as a leader. */
   heartbeats: number;
   /** Whether it sent its last round as a leader. This can remain true after it is deposed, as followers send none. */
-  ledLast: boolean;
+  lastActedAsLeader: boolean;
 }
 
 interface Sender extends Activity {
   campaignedAt: number;
   readonly messagesByType: Map<string, number>;
   /** The last send time for each peer in the current, incomplete round, keyed by the message's `leader` and `type`. */
-  readonly addressed: Map<string, Map<CourseAddress, number>>;
+  readonly partialRounds: Map<string, Map<CourseAddress, number>>;
 }
 
 /** A value whose path from one replica to the others is recorded. */
-interface Tracked {
+interface TrackedValue {
   readonly from: CourseAddress;
   readonly value: string;
   readonly sentTo: Set<CourseAddress>;
 }
 
 /** A link whose messages are recorded. */
-interface Recorded {
+interface RecordedLink {
   readonly from: CourseAddress;
   readonly to: CourseAddress;
   readonly texts: string[];
@@ -67,10 +67,10 @@ export class Traffic {
   showsValues = false;
   readonly #ids: readonly CourseAddress[];
   readonly #senders = new Map<CourseAddress, Sender>();
-  readonly #named = new Map<CourseAddress, CourseAddress>();
+  readonly #reportedLeaders = new Map<CourseAddress, CourseAddress>();
   readonly #leaderTypes = new Set<string>();
-  readonly #tracked: Tracked[] = [];
-  #recorded: Recorded | undefined;
+  readonly #tracked: TrackedValue[] = [];
+  #recorded: RecordedLink | undefined;
   #firstRound: { readonly type: string; readonly namesSender: boolean } | undefined;
   /** The replicas that have been the leader, most recently elected first. */
   #leaders: readonly CourseAddress[] = [];
@@ -80,12 +80,16 @@ export class Traffic {
   }
 
   /** Records the `leader` field of any message, including a response to a client. */
-  hearLeader(from: CourseAddress, leader: CourseAddress): void {
-    if (leader !== NO_LEADER) this.#named.set(from, leader);
+  recordReportedLeader(from: CourseAddress, leader: CourseAddress): void {
+    if (leader !== NO_LEADER) this.#reportedLeaders.set(from, leader);
   }
 
   /** Records a message to other replicas. */
-  hear(from: CourseAddress, { message, bytes }: { message: PeerDatagram; bytes: number }, now: number): void {
+  recordPeerMessage(
+    from: CourseAddress,
+    { message, bytes }: { message: PeerDatagram; bytes: number },
+    now: number,
+  ): void {
     const peers = this.#ids.filter((id) => id !== from && (message.dst === BROADCAST || message.dst === id));
     const sender = this.#sender(from);
     sender.messages += peers.length;
@@ -97,13 +101,13 @@ export class Traffic {
   }
 
   /** A copy of a replica's counters. */
-  of(id: CourseAddress): Activity {
-    const { messages, campaigns, heartbeats, ledLast } = this.#sender(id);
-    return { messages, campaigns, heartbeats, ledLast };
+  activityOf(id: CourseAddress): Activity {
+    const { messages, campaigns, heartbeats, lastActedAsLeader: ledLast } = this.#sender(id);
+    return { messages, campaigns, heartbeats, lastActedAsLeader: ledLast };
   }
 
   /** Starts counting. The returned function gives the sum for some replicas from this moment on. */
-  count(counter: "messages" | "campaigns" | "heartbeats"): (...ids: readonly CourseAddress[]) => number {
+  startCounting(counter: "messages" | "campaigns" | "heartbeats"): (...ids: readonly CourseAddress[]) => number {
     const before = new Map(this.#ids.map((id) => [id, this.#sender(id)[counter]]));
     return (...ids) => ids.reduce((sum, id) => sum + this.#sender(id)[counter] - (before.get(id) ?? 0), 0);
   }
@@ -118,24 +122,24 @@ export class Traffic {
     return totals;
   }
 
-  /** Returns the leader that a replica most recently reported, since the last `forgetNames`. */
-  namedBy(id: CourseAddress): CourseAddress | undefined {
-    return this.#named.get(id);
+  /** Returns the leader that a replica most recently reported, since the last `clearReportedLeaders`. */
+  leaderReportedBy(id: CourseAddress): CourseAddress | undefined {
+    return this.#reportedLeaders.get(id);
   }
 
-  forgetNames(): void {
-    this.#named.clear();
+  clearReportedLeaders(): void {
+    this.#reportedLeaders.clear();
   }
 
   /** Returns the replica in `among` that all of them report as the leader. */
   agreedLeader(among: readonly CourseAddress[]): CourseAddress | undefined {
-    return among.find((leader) => among.every((id) => this.namedBy(id) === leader));
+    return among.find((leader) => among.every((id) => this.leaderReportedBy(id) === leader));
   }
 
   /** Returns the most recent leader in `among` that has not reported another leader since. */
   latestLeader(among: readonly CourseAddress[]): CourseAddress | undefined {
     return this.#leaders.find(
-      (id) => among.includes(id) && this.#sender(id).ledLast && (this.namedBy(id) ?? id) === id,
+      (id) => among.includes(id) && this.#sender(id).lastActedAsLeader && (this.leaderReportedBy(id) ?? id) === id,
     );
   }
 
@@ -150,8 +154,8 @@ export class Traffic {
     if (leader !== from) return leader === NO_LEADER && first === undefined && this.#leaderTypes.has(type);
     // The first round's type normally marks vote requests, but some replicas use one type for all messages. A deposed
     // leader may still name itself in its vote requests, even if the first candidate did not.
-    const isFirstCandidates = first !== undefined && (first.namesSender || this.#leaderTypes.size > 0);
-    return this.#leaderTypes.has(type) || !(isFirstCandidates || ELECTION_TYPE.test(type));
+    const isVoteRequestType = first !== undefined && (first.namesSender || this.#leaderTypes.size > 0);
+    return this.#leaderTypes.has(type) || !(isVoteRequestType || ELECTION_TYPE.test(type));
   }
 
   /** Returns a live set of the replicas to which `from` sends `value`, whether or not the message arrives. */
@@ -171,10 +175,10 @@ export class Traffic {
     from: CourseAddress,
     { message, bytes, peers }: { message: PeerDatagram; bytes: number; peers: readonly CourseAddress[] },
   ): void {
-    const awaited = this.#tracked.filter((one) => one.from === from && peers.some((id) => !one.sentTo.has(id)));
-    if (awaited.length === 0) return;
+    const pending = this.#tracked.filter((one) => one.from === from && peers.some((id) => !one.sentTo.has(id)));
+    if (pending.length === 0) return;
     const text = JSON.stringify(message);
-    for (const { value, sentTo } of awaited) {
+    for (const { value, sentTo } of pending) {
       const isVisible = containsValue(text, value);
       this.showsValues ||= isVisible;
       const fitsSize = value.length >= LARGE_VALUE_LENGTH && bytes >= LARGE_MESSAGE_BYTES;
@@ -187,7 +191,7 @@ export class Traffic {
     { message: { type, leader }, peers }: { message: Envelope; peers: readonly CourseAddress[] },
     now: number,
   ): boolean {
-    const { addressed } = this.#sender(from);
+    const { partialRounds: addressed } = this.#sender(from);
     const kind = `${leader} ${type}`;
     const recent = new Map([...(addressed.get(kind) ?? [])].filter(([, at]) => now - at < ROUND_MS));
     for (const id of peers) recent.set(id, now);
@@ -204,17 +208,17 @@ export class Traffic {
     const sender = this.#sender(from);
     const { type, leader } = message;
     this.#firstRound ??= { type, namesSender: leader === from };
-    const isAccepted = this.#ids.filter((id) => this.namedBy(id) !== from).length <= 1;
+    const isAccepted = this.#ids.filter((id) => this.leaderReportedBy(id) !== from).length <= 1;
     if (isAccepted && !ELECTION_TYPE.test(type)) this.#leaderTypes.add(type);
     const leads = this.isFromLeader(from, message);
     if (leads) {
       sender.heartbeats++;
-      if (!sender.ledLast) this.#leaders = [from, ...this.#leaders.filter((id) => id !== from)];
+      if (!sender.lastActedAsLeader) this.#leaders = [from, ...this.#leaders.filter((id) => id !== from)];
     } else if (now - sender.campaignedAt >= ROUND_MS) {
       sender.campaigns++;
       sender.campaignedAt = now;
     }
-    sender.ledLast = leads;
+    sender.lastActedAsLeader = leads;
   }
 
   #sender(id: CourseAddress): Sender {
@@ -230,9 +234,9 @@ function newSender(): Sender {
     messages: 0,
     campaigns: 0,
     heartbeats: 0,
-    ledLast: false,
+    lastActedAsLeader: false,
     campaignedAt,
     messagesByType: new Map(),
-    addressed: new Map(),
+    partialRounds: new Map(),
   };
 }

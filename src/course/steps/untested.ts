@@ -1,15 +1,15 @@
 // Describes what remains untested after all steps pass. A test checks that the manual lists the same mistakes.
 
 /** The scenarios that no step covers. */
-export const NEVER_STAGED =
+export const UNTESTED_SCENARIOS =
   "No step restarts a replica, changes the cluster membership, or takes a snapshot. The test configs measure " +
   "message counts and latency.";
 
 /** The part of Maelstrom's workload that no step uses. */
-export const NEVER_SENT = "No step sends a `cas` request.";
+export const UNTESTED_REQUESTS = "No step sends a `cas` request.";
 
 /** Known bugs that no step detects. */
-export const KNOWN_TO_PASS: readonly string[] = [
+export const UNDETECTED_BUGS: readonly string[] = [
   "Followers campaign while their leader is healthy, but the leader ignores them.",
   "A follower checks its election timer only when a message arrives, but a candidate's timer works.",
   "A candidate clears its votes only when it learns of a leader, so votes carry over from a failed election.",

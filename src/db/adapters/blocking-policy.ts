@@ -14,9 +14,9 @@
 // each made one record of 1 KiB durable at a time.
 
 /** Appends that take longer are slow. Far less than a heartbeat, but enough for a shared virtual disk. */
-const QUICK_MS = 4;
+const FAST_APPEND_MS_MAX = 4;
 /** The number of consecutive fast appends required before blocking. A slow append adds one per ms of its duration. */
-const QUICK_APPENDS = 8;
+const FAST_APPENDS_MIN = 8;
 /** Larger records mean many clients. Then it is better to collect the next record while this one is written. */
 const BLOCKING_BYTES_MAX = 16_384;
 /** The minimum share of time that the event loop must have been idle. A busy loop shouldn't wait for the disk. */
@@ -30,17 +30,17 @@ export interface LoopTime {
 
 /** Decides by the duration of recent appends, and by the idle time of the event loop since the last one. */
 export class BlockingPolicy {
-  private quickAppends = 0;
+  private fastAppendStreak = 0;
   private last: LoopTime = { now: 0, idleMs: 0 };
 
   mayBlock(bytes: number, { now, idleMs }: LoopTime): boolean {
     const isIdle = idleMs - this.last.idleMs >= IDLE_SHARE * (now - this.last.now);
-    return this.quickAppends >= QUICK_APPENDS && bytes <= BLOCKING_BYTES_MAX && isIdle;
+    return this.fastAppendStreak >= FAST_APPENDS_MIN && bytes <= BLOCKING_BYTES_MAX && isIdle;
   }
 
   /** Records the duration of an append, blocking or not. */
   ended(ms: number, at: LoopTime): void {
-    this.quickAppends = ms <= QUICK_MS ? this.quickAppends + 1 : -ms;
+    this.fastAppendStreak = ms <= FAST_APPEND_MS_MAX ? this.fastAppendStreak + 1 : -ms;
     this.last = at;
   }
 }

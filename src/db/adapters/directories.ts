@@ -3,7 +3,7 @@ import { closeSync, existsSync, fsync, fsyncSync, mkdirSync, openSync, statSync 
 import { open, rename } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
-import { freeBytes, inheritOwner, inheritOwnerNow } from "../../platform/files/index.ts";
+import { freeBytes, inheritOwner, inheritOwnerSync } from "../../platform/files/index.ts";
 import { COMMIT_BYTES } from "../mvcc/index.ts";
 
 export { freeBytes };
@@ -15,22 +15,22 @@ const DIRECTORY_MODE = 0o700;
 export function makeDirectory(directory: string): void {
   // Not `recursive`: that loops forever where mkdir fails with ENOENT although the parent exists, as in /proc.
   const missing: string[] = [];
-  for (let above = directory; !existsSync(above); above = path.dirname(above)) missing.unshift(above);
+  for (let ancestor = directory; !existsSync(ancestor); ancestor = path.dirname(ancestor)) missing.unshift(ancestor);
   for (const each of missing) {
     try {
       mkdirSync(each, { mode: DIRECTORY_MODE });
     } catch (error) {
       if (!existsSync(each)) throw error; // otherwise another process created it first
     }
-    inheritOwnerNow(each);
+    inheritOwnerSync(each);
     syncNow(path.dirname(each));
   }
 }
 
 /** A message with the free bytes if the file system of `directory` may be too full for a commit. */
 export function diskFullMessage(directory: string): string | undefined {
-  const room = freeBytes(directory);
-  return room < COMMIT_BYTES ? `the file system is full (${room} bytes are free)` : undefined;
+  const availableBytes = freeBytes(directory);
+  return availableBytes < COMMIT_BYTES ? `the file system is full (${availableBytes} bytes are free)` : undefined;
 }
 
 /** Returns the size of a file in bytes, or 0 if it is missing. */

@@ -6,7 +6,7 @@ import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from "no
 import { hostname } from "node:os";
 import path from "node:path";
 import type { DatabaseSync } from "node:sqlite";
-import { inheritOwnerNow } from "../../platform/files/index.ts";
+import { inheritOwnerSync } from "../../platform/files/index.ts";
 import { StorageError } from "../wal/index.ts";
 import { makeDirectory } from "./directories.ts";
 import { type LegacyLock, takeLegacyLock } from "./legacy-lock.ts";
@@ -25,7 +25,7 @@ const HOLDER_FILE = "lock";
 const FILE_MODE = 0o600;
 
 /** Keeps the databases reachable. Garbage collection would close them, and release their locks. */
-const held = new Set<DatabaseSync>();
+const lockedDatabases = new Set<DatabaseSync>();
 
 export interface DirectoryLock {
   release(): void;
@@ -45,7 +45,7 @@ export async function lockDirectory(directory: string): Promise<DirectoryLock> {
   try {
     makeDirectory(directory);
     closeSync(openSync(holderFile, "a", FILE_MODE));
-    inheritOwnerNow(holderFile);
+    inheritOwnerSync(holderFile);
   } catch (error) {
     throw storageError(`lock ${directory}`, error);
   }
@@ -53,13 +53,13 @@ export async function lockDirectory(directory: string): Promise<DirectoryLock> {
   let legacy: LegacyLock;
   try {
     legacy = await takeLegacyLock(holderFile, "exclusive");
-    if (legacy === "held") throw inUse(directory);
+    if (legacy === "held") throw directoryInUseError(directory);
   } catch (error) {
     unlock(database);
     throw storageError(`lock ${directory}`, error);
   }
-  noteHolder(holderFile);
-  return lockOf(database, legacy);
+  recordHolder(holderFile);
+  return createLockHandle(database, legacy);
 }
 
 /**
@@ -71,9 +71,9 @@ export async function lockDirectoryForReading(directory: string): Promise<Direct
   // If the file is missing, no version that uses it has ever written here.
   const database = existsSync(path.join(directory, LOCK_FILE)) ? lockDatabase(directory, "shared") : undefined;
   const legacy = existsSync(holderFile) ? await takeLegacyLock(holderFile, "shared") : undefined;
-  if (legacy !== "held") return lockOf(database, legacy);
+  if (legacy !== "held") return createLockHandle(database, legacy);
   unlock(database);
-  throw inUse(directory);
+  throw directoryInUseError(directory);
 }
 
 /**
@@ -83,7 +83,7 @@ export async function lockDirectoryForReading(directory: string): Promise<Direct
  */
 export function tryLockDirectory(directory: string): DirectoryLock | undefined {
   const database = tryLockDatabase(directory, "exclusive");
-  return database && lockOf(database, undefined);
+  return database && createLockHandle(database, undefined);
 }
 
 /**
@@ -91,7 +91,7 @@ export function tryLockDirectory(directory: string): DirectoryLock | undefined {
  * and isn't changed: SQLite locks a file before it reads it. Throws StorageError.
  */
 export function isFileLocked(file: string): boolean {
-  const { DatabaseSync } = sqliteFor(file);
+  const { DatabaseSync } = loadSqliteForLock(file);
   let database: DatabaseSync | undefined;
   try {
     database = new DatabaseSync(file, { timeout: 0, readOnly: true });
@@ -106,7 +106,10 @@ export function isFileLocked(file: string): boolean {
   }
 }
 
-function lockOf(database: DatabaseSync | undefined, legacy: Exclude<LegacyLock, "held"> | undefined): DirectoryLock {
+function createLockHandle(
+  database: DatabaseSync | undefined,
+  legacy: Exclude<LegacyLock, "held"> | undefined,
+): DirectoryLock {
   return {
     release: () => {
       legacy?.release();
@@ -117,17 +120,17 @@ function lockOf(database: DatabaseSync | undefined, legacy: Exclude<LegacyLock, 
 
 function lockDatabase(directory: string, mode: "exclusive" | "shared"): DatabaseSync {
   const database = tryLockDatabase(directory, mode);
-  if (database === undefined) throw inUse(directory);
+  if (database === undefined) throw directoryInUseError(directory);
   return database;
 }
 
 function tryLockDatabase(directory: string, mode: "exclusive" | "shared"): DatabaseSync | undefined {
-  const sqlite = sqliteFor(directory);
+  const sqlite = loadSqliteForLock(directory);
   let database: DatabaseSync | undefined;
   try {
     const readOnly = mode === "shared";
     database = new sqlite.DatabaseSync(path.join(directory, LOCK_FILE), { timeout: 0, readOnly });
-    if (!readOnly) inheritOwnerNow(path.join(directory, LOCK_FILE));
+    if (!readOnly) inheritOwnerSync(path.join(directory, LOCK_FILE));
     // The journal stays in memory: nothing is ever written.
     if (mode === "exclusive") database.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE");
     else database.exec("BEGIN; SELECT * FROM sqlite_schema");
@@ -136,23 +139,23 @@ function tryLockDatabase(directory: string, mode: "exclusive" | "shared"): Datab
     if (error instanceof Error && error.message === SQLITE_BUSY) return undefined;
     throw storageError(`lock ${directory}`, error);
   }
-  held.add(database);
+  lockedDatabases.add(database);
   return database;
 }
 
-function sqliteFor(locked: string): typeof import("node:sqlite") {
+function loadSqliteForLock(lockedPath: string): typeof import("node:sqlite") {
   // There is no fallback, because a weaker lock could miss a process that has this one.
-  return withStorageError(`lock ${locked}`, loadSqlite);
+  return withStorageError(`lock ${lockedPath}`, loadSqlite);
 }
 
 function unlock(database: DatabaseSync | undefined): void {
   if (database === undefined) return;
-  held.delete(database);
+  lockedDatabases.delete(database);
   database.close();
 }
 
 /** Records this process as the holder. Errors such as a full disk are ignored: only an error message needs this. */
-function noteHolder(file: string): void {
+function recordHolder(file: string): void {
   try {
     writeFileSync(file, `${process.pid} ${hostname()}\n`);
   } catch {
@@ -163,14 +166,14 @@ function noteHolder(file: string): void {
 /** Another process has locked a data directory. */
 export class DirectoryInUseError extends StorageError {}
 
-export function inUse(directory: string): DirectoryInUseError {
+export function directoryInUseError(directory: string): DirectoryInUseError {
   return new DirectoryInUseError(
-    `the data directory ${directory} is in use by ${holderOf(path.join(directory, HOLDER_FILE))}`,
+    `the data directory ${directory} is in use by ${describeHolder(path.join(directory, HOLDER_FILE))}`,
   );
 }
 
 /** The holder for an error message, with its host if that is another container or machine. */
-function holderOf(file: string): string {
+function describeHolder(file: string): string {
   const [, pid, host] = /^(\d+)(?: (\S+))?/.exec(existsSync(file) ? readFileSync(file, "utf8") : "") ?? [];
   if (pid === undefined) return "another process";
   return host === undefined || host === hostname() ? `process ${pid}` : `process ${pid} on host ${host}`;

@@ -50,9 +50,9 @@ export class DiskShell {
     readonly background: Operations | undefined;
   }): void {
     if (append !== undefined) {
-      const began = performance.now();
+      const startedAt = performance.now();
       this.begin(append, () => {
-        const ms = performance.now() - began;
+        const ms = performance.now() - startedAt;
         this.policy.ended(ms, loopTime());
         this.events.appended(ms);
       });
@@ -68,14 +68,14 @@ export class DiskShell {
   appendNow({ operations }: Operations): number | undefined {
     const write = this.hasFailed ? undefined : this.disk.durableWriteOf(operations);
     if (write === undefined || !this.policy.mayBlock(write.bytes.length, loopTime())) return undefined;
-    const began = performance.now();
+    const startedAt = performance.now();
     try {
       this.disk.writeNow(write);
     } catch (error) {
       this.hasFailed = true;
       throw error;
     }
-    const ms = performance.now() - began;
+    const ms = performance.now() - startedAt;
     this.policy.ended(ms, loopTime());
     return ms;
   }

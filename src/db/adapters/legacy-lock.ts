@@ -22,7 +22,7 @@ export async function takeLegacyLock(file: string, mode: Mode): Promise<LegacyLo
   if (descriptor === "held") return "held";
   const close = (): void => closeSync(descriptor);
   if (HAS_OPEN_LOCKS) return { release: close };
-  const socket = isFlockHeldElsewhere(descriptor, mode) ? "held" : await listen(descriptor);
+  const socket = isFlockHeldElsewhere(descriptor, mode) ? "held" : await bindLockSocket(descriptor);
   if (socket === "held") {
     close();
     return "held";
@@ -60,7 +60,7 @@ function isFlockHeldElsewhere(descriptor: number, mode: Mode): boolean {
  * Binds an abstract Unix socket named after the file's device and inode. It is visible only within one network
  * namespace.
  */
-async function listen(descriptor: number): Promise<net.Server | "held" | undefined> {
+async function bindLockSocket(descriptor: number): Promise<net.Server | "held" | undefined> {
   if (process.platform !== "linux") return undefined;
   const { dev, ino } = fstatSync(descriptor, { bigint: true });
   const server = net.createServer((socket) => socket.destroy());

@@ -128,9 +128,9 @@ export class NodeDisk implements DiskReader {
         return this.sync(operation.name);
       case "rename":
         await rename(this.path(operation.from), this.path(operation.to));
-        return this.renamed(operation);
+        return this.recordRename(operation);
       case "remove":
-        await this.forget(operation.name);
+        await this.closeFile(operation.name);
         this.unsynced.delete(operation.name);
         return rm(this.path(operation.name));
       case "sync-directory":
@@ -139,7 +139,7 @@ export class NodeDisk implements DiskReader {
   }
 
   private async create({ name, length }: DiskOperation & { type: "create" }): Promise<void> {
-    await this.forget(name);
+    await this.closeFile(name);
     const handle = await open(this.path(name), "w+", FILE_MODE);
     this.files.set(name, { handle, isDurable: false });
     this.unsynced.add(name);
@@ -164,9 +164,9 @@ export class NodeDisk implements DiskReader {
   }
 
   /** Updates the bookkeeping after a rename. The file is closed, and its next write reopens it under the new name. */
-  private async renamed({ from, to }: DiskOperation & { type: "rename" }): Promise<void> {
-    await this.forget(to);
-    await this.forget(from);
+  private async recordRename({ from, to }: DiskOperation & { type: "rename" }): Promise<void> {
+    await this.closeFile(to);
+    await this.closeFile(from);
     this.unsynced.delete(to);
     if (this.unsynced.delete(from)) this.unsynced.add(to);
     await this.closeFullSegments(to);
@@ -175,7 +175,7 @@ export class NodeDisk implements DiskReader {
   /** Closes the older log segments when a new segment appears, because only the newest segment is written to. */
   private async closeFullSegments(newest: string): Promise<void> {
     if (!newest.endsWith(".wal")) return;
-    for (const name of this.files.keys()) if (name.endsWith(".wal")) await this.forget(name);
+    for (const name of this.files.keys()) if (name.endsWith(".wal")) await this.closeFile(name);
   }
 
   private async open(name: string): Promise<OpenFile> {
@@ -188,7 +188,7 @@ export class NodeDisk implements DiskReader {
     return file;
   }
 
-  private async forget(name: string): Promise<void> {
+  private async closeFile(name: string): Promise<void> {
     const file = this.files.get(name);
     this.files.delete(name);
     await file?.handle.close();

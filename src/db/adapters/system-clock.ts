@@ -63,13 +63,13 @@ export const monotonicMs = (): number => clock.now();
 export const systemClock: Clock = {
   now: monotonicMs,
   wallMs: () => Date.now(),
-  after(ms, act) {
-    const timer = setTimeout(act, ms);
+  after(ms, callback) {
+    const timer = setTimeout(callback, ms);
     return { cancel: () => clearTimeout(timer) };
   },
-  every(ms, act) {
-    const timer = setInterval(act, ms);
+  every(ms, callback) {
+    const timer = setInterval(callback, ms);
     return { cancel: () => clearInterval(timer) };
   },
-  nextTurn: (act) => void setImmediate(act),
+  nextTurn: (callback) => void setImmediate(callback),
 };

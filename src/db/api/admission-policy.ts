@@ -78,7 +78,7 @@ export function decide(member: MemberState, call: CallState): Decision {
 function decideOpenStream(member: MemberState, call: CallState): Decision {
   const { client } = call;
   const outage = outageFor(member, call);
-  if (outage !== undefined && !isShort(outage) && (outage.cause !== "disk-hung" || client.requiresLeader))
+  if (outage !== undefined && !isRestartOutage(outage) && (outage.cause !== "disk-hung" || client.requiresLeader))
     return decideInOutage(outage, call);
   return client.requiresLeader && member.leader === "overdue" ? reject(noLeaderError(client, member)) : SERVE;
 }
@@ -91,7 +91,7 @@ function outageFor(member: MemberState, { method, client, isSerializableRead }: 
   if (outage === undefined) return undefined;
   const servedDuring = isSerializableRead && !needsCurrentData ? LOCAL_DATA : method.servedDuring;
   if (servedDuring.includes(outage.cause)) return undefined;
-  if (!isShort(outage)) return outage;
+  if (!isRestartOutage(outage)) return outage;
   if (outage.cause === "no-leader-yet" && client.requiresLeader) return undefined; // the call gets "no leader" instead
   // A client that may not retry is better off waiting in the handler.
   const retries = client.kind === "keelson" ? client.requiresLeader : client.kind !== "other";
@@ -100,7 +100,7 @@ function outageFor(member: MemberState, { method, client, isSerializableRead }: 
 
 function decideInOutage(outage: Outage, call: CallState): Decision {
   const { method, client, hasWaited } = call;
-  if (!isShort(outage) || hasWaited)
+  if (!isRestartOutage(outage) || hasWaited)
     return reject(failoverError(client, method, { reason: outage.reason, reasonInTrailer: true }));
   if (client.kind === "go" && method.retry === "never")
     return client.timeoutMs === undefined ? { type: "wait", limitMs: UNRETRIED_WAIT_MS } : WAIT;
@@ -142,7 +142,7 @@ function isServedByLearner({ method, isSerializableRead }: CallState): boolean {
 }
 
 /** Whether the outage is part of a normal restart. */
-function isShort({ cause }: Outage): boolean {
+function isRestartOutage({ cause }: Outage): boolean {
   return cause === "no-leader-yet" || cause === "catching-up";
 }
 

@@ -5,7 +5,7 @@ import { Health } from "../../protocol/etcd/proto/index.ts";
 import { type CallState, type Decision, decide, type MemberState } from "./admission-policy.ts";
 import { clientProfileOf } from "./client-profile.ts";
 import type { Member } from "./member.ts";
-import { propertiesOf } from "./methods.ts";
+import { methodPropertiesOf } from "./methods.ts";
 import { OpenStreams } from "./open-streams.ts";
 import type { ApiContext } from "./options.ts";
 import { type BoundMethod, type Call, unlessCancelled } from "./service.ts";
@@ -52,7 +52,7 @@ export class Admission {
   /** Wraps a method in the check for one stage. On a healthy member, the handler runs immediately. */
   guard(bound: BoundMethod, stage: "arrived" | "authorized"): BoundMethod {
     if (bound.service === Health.typeName) return bound;
-    const method = propertiesOf(bound);
+    const method = methodPropertiesOf(bound);
     assert(method !== undefined, "every method is in the table");
     const checkOf = (request: object) => ({ stage, method, isSerializableRead: isSerializableRead(bound, request) });
     if (bound.kind === "unary") {
@@ -82,11 +82,11 @@ export class Admission {
 
   private decide(call: Call, check: Check, { hasWaited = false } = {}): Decision {
     const { availability, disk, leader, isLearner, isCatchingUp } = this.member;
-    const pending = (isAwaited: boolean) => (isAwaited ? "awaited" : "overdue");
+    const waitStatus = (isAwaited: boolean) => (isAwaited ? "awaited" : "overdue");
     const state: MemberState = {
       outage: availability.outage,
-      firstCatchUp: isCatchingUp ? pending(this.awaitsFirstCatchUp) : "done",
-      leader: leader === 0n ? pending(this.electionTimer !== undefined) : "known",
+      firstCatchUp: isCatchingUp ? waitStatus(this.awaitsFirstCatchUp) : "done",
+      leader: leader === 0n ? waitStatus(this.electionTimer !== undefined) : "known",
       hasHadLeader: this.hasHadLeader,
       hasCaughtUp: availability.hasCaughtUp,
       isLearner,
@@ -109,11 +109,12 @@ export class Admission {
   }
 
   private admitStream(call: Call, check: Check, handle: (call: Call) => Promise<void>): Promise<void> {
-    const errorOf = () => {
+    const currentRejection = () => {
       const decision = this.decide(call, { ...check, stage: "open" });
       return decision.type === "reject" ? decision.error : undefined;
     };
-    const serve = () => (check.stage === "arrived" ? handle(call) : this.openStreams.run(call, handle, errorOf));
+    const serve = () =>
+      check.stage === "arrived" ? handle(call) : this.openStreams.run(call, handle, currentRejection);
     return this.isHealthy() ? serve() : this.admit(call, check, serve);
   }
 

@@ -39,16 +39,16 @@ export class ApiServer extends GrpcServer {
     this.gateway = new JsonGateway(methods, { host, messageBytesMax, callsMax: options.jsonCallsMax, observer });
     const webSockets = new WebSocketGateway(this.gateway, { messageBytesMax });
     const countBody = bodyCounter(memory.unfinished);
-    const count = (request: http.IncomingMessage): void => {
+    const trackRequest = (request: http.IncomingMessage): void => {
       countBody(request);
       if (gatewayPathOf(request.url ?? "") !== undefined) observer?.calledOverHttp1?.(request.socket);
     };
     const serve = (request: http.IncomingMessage, response: http.ServerResponse): unknown => {
-      count(request);
+      trackRequest(request);
       return this.serveHttp(request, response);
     };
     const upgrade = (request: http.IncomingMessage, response: http.ServerResponse): unknown => {
-      count(request);
+      trackRequest(request);
       return this.isAdmitted(request, response) ? webSockets.serve(request, response) : undefined;
     };
     const upgrades = { accepts: isForWebSocket, serve: upgrade };
@@ -76,12 +76,12 @@ export class ApiServer extends GrpcServer {
     return super.close(options);
   }
 
-  protected override serveConnection(socket: ClientSocket, first: Uint8Array): ServedConnection | undefined {
-    const protocol = isForHttp2(socket) ? "http/2" : protocolOf(first);
+  protected override serveConnection(socket: ClientSocket, firstBytes: Uint8Array): ServedConnection | undefined {
+    const protocol = isForHttp2(socket) ? "http/2" : protocolOf(firstBytes);
     if (protocol === undefined) return undefined;
-    if (protocol === "http/2") return super.serveConnection(socket, first);
+    if (protocol === "http/2") return super.serveConnection(socket, firstBytes);
     socket.pause();
-    socket.unshift(first);
+    socket.unshift(firstBytes);
     this.http.emit("connection", socket);
     socket.resume();
     return { isHandshakeDone: true }; // the HTTP server has its own timeout for request headers
@@ -126,9 +126,9 @@ function isForHttp2(socket: ClientSocket): boolean {
  * Detects the protocol; undefined if more bytes are needed. Three bytes of the HTTP/2 preface, "PRI", distinguish it
  * from every HTTP/1.1 method.
  */
-function protocolOf(first: Uint8Array): "http/2" | "http/1.1" | undefined {
-  const compared = Math.min(first.length, PREFACE.length);
-  const isPreface = Buffer.compare(first.subarray(0, compared), PREFACE.subarray(0, compared)) === 0;
+function protocolOf(firstBytes: Uint8Array): "http/2" | "http/1.1" | undefined {
+  const compared = Math.min(firstBytes.length, PREFACE.length);
+  const isPreface = Buffer.compare(firstBytes.subarray(0, compared), PREFACE.subarray(0, compared)) === 0;
   if (!isPreface) return "http/1.1";
-  return first.length < 3 ? undefined : "http/2";
+  return firstBytes.length < 3 ? undefined : "http/2";
 }

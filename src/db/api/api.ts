@@ -1,6 +1,6 @@
 // The API of a member: all services, independent of the transport.
-import { type AccessEvent, recorded } from "./access/access-log.ts";
-import { authorized } from "./access/authorization.ts";
+import { type AccessEvent, withAccessLog } from "./access/access-log.ts";
+import { withAuthorization } from "./access/authorization.ts";
 import { Admission } from "./admission.ts";
 import type { Member } from "./member.ts";
 import type { ApiContext } from "./options.ts";
@@ -22,8 +22,8 @@ export interface Api {
   close(): void;
 }
 
-/** Creates the API of a member. `accessed` receives an access log event for each call. */
-export function createApi(member: Member, context: ApiContext, accessed?: (event: AccessEvent) => void): Api {
+/** Creates the API of a member. `onAccess` receives an access log event for each call. */
+export function createApi(member: Member, context: ApiContext, onAccess?: (event: AccessEvent) => void): Api {
   const methods = [
     ...kvService(member, context),
     ...watchService(member, context),
@@ -35,7 +35,7 @@ export function createApi(member: Member, context: ApiContext, accessed?: (event
     ...electionService(member, context.host),
     ...healthService(),
   ];
-  return guardMethods(methods, member, context, accessed);
+  return guardMethods(methods, member, context, onAccess);
 }
 
 /** Puts the access log, admission control and authorization in front of the handlers. */
@@ -43,15 +43,15 @@ export function guardMethods(
   methods: readonly BoundMethod[],
   member: Member,
   context: ApiContext,
-  accessed?: (event: AccessEvent) => void,
+  onAccess?: (event: AccessEvent) => void,
 ): Api {
   const admission = new Admission(member, context);
   // A call passes through these wrappers from the last to the first.
   const served = methods
     .map((method) => admission.guard(method, "authorized"))
-    .map((method) => authorized(method, { member, ...context }))
+    .map((method) => withAuthorization(method, { member, ...context }))
     .map((method) => admission.guard(method, "arrived"))
-    .map((method) => (accessed === undefined ? method : recorded(method, context.host.clock, accessed)));
+    .map((method) => (onAccess === undefined ? method : withAccessLog(method, context.host.clock, onAccess)));
   return {
     methods: new Map(served.map((method) => [method.path, method])),
     close: () => admission.close(),

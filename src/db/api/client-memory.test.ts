@@ -9,14 +9,14 @@ test("ClientMemory divides its budget among connections, and an idle connection 
   const socket = new Socket();
   const [first, second, idle] = [memory.open(socket), memory.open(new Socket()), memory.open(new Socket())];
   memory.update(first, 500);
-  assert.equal(memory.isOver(first), false);
+  assert.equal(memory.isOverShare(first), false);
   memory.update(second, 300);
   assert.deepEqual(
-    [first, second, idle].map((one) => memory.isOver(one)),
+    [first, second, idle].map((one) => memory.isOverShare(one)),
     [true, true, false],
   );
   await once(socket.destroy(), "close");
-  assert.equal(memory.isOver(second), false, "a closed connection uses no memory");
+  assert.equal(memory.isOverShare(second), false, "a closed connection uses no memory");
 });
 
 test("above the process limit, ClientMemory closes the largest connection and reports it once", () => {

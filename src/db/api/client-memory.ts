@@ -62,7 +62,7 @@ export class ClientMemory {
   }
 
   /** Whether a connection has used up its share for now. */
-  isOver({ bytes }: MemoryAccount): boolean {
+  isOverShare({ bytes }: MemoryAccount): boolean {
     return bytes > 0 && bytes + this.bytes > this.sharedBytes;
   }
 

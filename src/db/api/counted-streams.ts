@@ -3,7 +3,10 @@ import type { ConnectionObserver } from "./client-socket.ts";
 import type { BoundMethod, Responses } from "./service.ts";
 
 /** Wraps a streaming method so that its messages are reported to `streamed`. A unary method is returned unchanged. */
-export function counted(method: BoundMethod, streamed: NonNullable<ConnectionObserver["streamed"]>): BoundMethod {
+export function withMessageCounts(
+  method: BoundMethod,
+  streamed: NonNullable<ConnectionObserver["streamed"]>,
+): BoundMethod {
   const sent = (messages: number): void => streamed(method, "sent", messages);
   const received = (): void => streamed(method, "received", 1);
   switch (method.kind) {

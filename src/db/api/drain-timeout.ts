@@ -11,7 +11,7 @@ const DRAIN_MS_MAX = 60_000;
  */
 const STALLED_MS_MAX = { background: 30_000, urgent: 3000 };
 const CHECK_MS = 250;
-const DISK_THREATENED = "it blocked a compaction while the member was running out of disk space";
+const LOW_DISK_REASON = "it blocked a compaction while the member was running out of disk space";
 
 /** A client that receives a response whose records are still being read from the store. */
 export interface CursorReader {
@@ -30,7 +30,7 @@ export async function drainWithTimeout(
   reader?: CursorReader,
 ): Promise<void> {
   if (responses.writable) return;
-  if (reader?.compactionWait() === "disk-threatened") throw abortError(DISK_THREATENED);
+  if (reader?.compactionWait() === "disk-threatened") throw abortError(LOW_DISK_REASON);
   const stalled = Promise.withResolvers<never>();
   const timer = clock.after(DRAIN_MS_MAX, () =>
     stalled.reject(new RpcError("deadline-exceeded", "the client stopped reading the response")),
@@ -52,7 +52,7 @@ function detectStall(reader: CursorReader, clock: Clock, abort: (error: unknown)
   const check = async (): Promise<void> => {
     const wait = reader.compactionWait();
     if (wait === "none") return;
-    if (wait === "disk-threatened") throw abortError(DISK_THREATENED);
+    if (wait === "disk-threatened") throw abortError(LOW_DISK_REASON);
     isChecking = true;
     const bytes = await reader.backlogBytes();
     isChecking = false;

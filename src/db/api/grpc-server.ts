@@ -4,7 +4,7 @@ import type { AccessEvent } from "./access/access-log.ts";
 import { type Api, createApi } from "./api.ts";
 import { ClientMemory, type MemoryLimits, type MemoryReport } from "./client-memory.ts";
 import type { ClientSocket, ConnectionObserver } from "./client-socket.ts";
-import { counted } from "./counted-streams.ts";
+import { withMessageCounts } from "./counted-streams.ts";
 import type { ApiHost } from "./host.ts";
 import type { HttpRequest, HttpResponse } from "./http/http-exchange.ts";
 import { Http2Connection, type Http2Options } from "./http/http2-connection.ts";
@@ -53,14 +53,14 @@ export class GrpcServer {
   private readonly sockets = new Set<ClientSocket>();
   private readonly connections = new Set<Http2Connection>();
   private readonly startup = new Startup();
-  private readonly apiOf: (member: Member) => Api;
+  private readonly createMemberApi: (member: Member) => Api;
   private api: Api | undefined;
-  private isSilent = false;
+  private delaysHandshakes = false;
 
   constructor(options: GrpcServerOptions) {
     const { host, member, observer, accessed, certificateUser, clientMemory, streamsMax } = options;
     const context = { ...apiOptions(options.limits), host };
-    this.apiOf = (started) => createApi(started, context, accessed);
+    this.createMemberApi = (started) => createApi(started, context, accessed);
     this.http2 = {
       host,
       methods: this.startup.methods,
@@ -80,15 +80,15 @@ export class GrpcServer {
 
   /** Starts serving a member that has finished starting, including on open connections. */
   serve(member: Member): void {
-    this.api = this.apiOf(member);
+    this.api = this.createMemberApi(member);
     const { methods } = this.api;
     const streamed = this.http2.observer?.streamed;
     this.startup.finish(
       streamed === undefined
         ? methods
-        : new Map([...methods].map(([path, method]) => [path, counted(method, streamed)])),
+        : new Map([...methods].map(([path, method]) => [path, withMessageCounts(method, streamed)])),
     );
-    this.isSilent = false;
+    this.delaysHandshakes = false;
     for (const connection of this.connections) connection.completeHandshake();
   }
 
@@ -98,7 +98,7 @@ export class GrpcServer {
    * waiting, and is answered.
    */
   delayHandshakes(): void {
-    this.isSilent = true;
+    this.delaysHandshakes = true;
   }
 
   /** Rejects calls with this reason until `serve` is called, so that clients fail over during a long startup. */
@@ -120,11 +120,11 @@ export class GrpcServer {
       deadline.cancel();
     });
     socket.on("error", () => socket.destroy());
-    let first: Uint8Array = new Uint8Array(0);
+    let firstBytes: Uint8Array = new Uint8Array(0);
     const read = (bytes: Uint8Array): void => {
-      first = first.length === 0 ? bytes : Buffer.concat([first, bytes]);
+      firstBytes = firstBytes.length === 0 ? bytes : Buffer.concat([firstBytes, bytes]);
       socket.off("data", read);
-      served = this.serveConnection(socket, first);
+      served = this.serveConnection(socket, firstBytes);
       if (served === undefined) socket.on("data", read);
     };
     socket.on("data", read);
@@ -142,14 +142,14 @@ export class GrpcServer {
   }
 
   /**
-   * Takes over a connection whose `first` bytes have been read. Returns undefined if more bytes are needed to detect
-   * the protocol.
+   * Takes over a connection whose `firstBytes` bytes have been read. Returns undefined if more bytes are needed to
+   * detect the protocol.
    */
-  protected serveConnection(socket: ClientSocket, first: Uint8Array): ServedConnection | undefined {
-    const connection = new Http2Connection(socket, this.http2, { isSilent: this.isSilent });
+  protected serveConnection(socket: ClientSocket, firstBytes: Uint8Array): ServedConnection | undefined {
+    const connection = new Http2Connection(socket, this.http2, { isSilent: this.delaysHandshakes });
     this.connections.add(connection);
     socket.on("close", () => this.connections.delete(connection));
-    connection.receive(first);
+    connection.receive(firstBytes);
     return connection;
   }
 

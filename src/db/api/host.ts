@@ -47,14 +47,14 @@ export interface ApiHost {
   readonly sendQueues: Pick<SendQueues, "bytesOf">;
 }
 
-/** Creates a host on `clock`. Components missing from `given` use the Node implementations and are not shared. */
-export function createApiHost(clock: Clock, given: Partial<Omit<ApiHost, "clock">> = {}): ApiHost {
+/** Creates a host on `clock`. Components missing from `overrides` use the Node implementations and are not shared. */
+export function createApiHost(clock: Clock, overrides: Partial<Omit<ApiHost, "clock">> = {}): ApiHost {
   return {
     clock,
-    scheduler: given.scheduler ?? new Scheduler(clock),
-    randomBytes: given.randomBytes ?? randomBytes,
-    hasher: given.hasher ?? new BcryptThreads(),
-    poolShare: given.poolShare ?? new Semaphore({ permits: POOL_TASKS_MAX }),
-    sendQueues: given.sendQueues ?? new SendQueues(clock),
+    scheduler: overrides.scheduler ?? new Scheduler(clock),
+    randomBytes: overrides.randomBytes ?? randomBytes,
+    hasher: overrides.hasher ?? new BcryptThreads(),
+    poolShare: overrides.poolShare ?? new Semaphore({ permits: POOL_TASKS_MAX }),
+    sendQueues: overrides.sendQueues ?? new SendQueues(clock),
   };
 }

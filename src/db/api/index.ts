@@ -6,7 +6,7 @@
 export { type AccessEvent, routeEvent } from "./access/access-log.ts";
 export { authError, isAuthRefusal, requireUser } from "./access/authorization.ts";
 export { preloadBcrypt } from "./access/bcrypt-threads.ts";
-export { JWT_ALGORITHMS, type JwtOptions, jwtKeys, tryJwtKeys } from "./access/jwt.ts";
+export { JWT_ALGORITHMS, type JwtOptions, parseJwtKeys, validateJwtKeys } from "./access/jwt.ts";
 export { TokenExpiry } from "./access/token-expiry.ts";
 export { ApiServer, type ApiServerOptions } from "./api-server.ts";
 export type { ClientSocket } from "./client-socket.ts";

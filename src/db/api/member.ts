@@ -1,7 +1,7 @@
 // The interface through which the services access their member. db/member implements it on top of a replica.
 
 import type { Alarm, ClusterMember } from "../../base/index.ts";
-import type { Attributed, AuthCommand, AuthReader, Principal } from "../auth/index.ts";
+import type { AuthCommand, AuthReader, Principal, WithPrincipal } from "../auth/index.ts";
 import type { Command, CommandResult, LeaseId, LeaseTtl, Refused, WatchableReader } from "../mvcc/index.ts";
 
 /** The fields of Status besides leader and term. Indexes are integers below 2^53. */
@@ -74,9 +74,9 @@ export interface Member {
    * Executes a command in the cluster, and resolves when this member has applied it. check-request.ts must have
    * accepted the command.
    */
-  execute(command: Command & Attributed): Promise<CommandResult | Refused>;
+  execute(command: Command & WithPrincipal): Promise<CommandResult | Refused>;
   /** Like `execute`, but for commands that change users, roles and permissions. */
-  changeUsers(command: AuthCommand & Attributed): Promise<void>;
+  changeUsers(command: AuthCommand & WithPrincipal): Promise<void>;
   /** Calls `listener` when users or permissions have changed. Returns a function that removes the listener. */
   onUsersChange(listener: () => void): () => void;
   /** Resolves when this member has applied everything that was committed at the time of the call. */

@@ -37,7 +37,7 @@ export type AuthRequirement =
 
 type Outages = readonly Outage["cause"][];
 
-interface Row {
+interface MethodPolicy {
   readonly auth: AuthRequirement;
   /**
    * How clients retry the method, which determines the errors that a member may reject it with (rejection.ts):
@@ -55,18 +55,18 @@ interface Row {
   readonly onLearner?: "always" | "if serializable";
 }
 
-export interface MethodProperties extends Method, Row {
+export interface MethodProperties extends Method, MethodPolicy {
   readonly descriptor: DescMethod;
 }
 
-const RESTART: Outages = ["no-leader-yet", "catching-up"];
+const RESTART_OUTAGES: Outages = ["no-leader-yet", "catching-up"];
 /** A member that isn't replicating stays outdated although it has a leader, so its data would be misleading. */
-export const LOCAL_DATA: Outages = [...RESTART, "disk-hung", "disk-full"];
-const ANY_STATE: Outages = [...LOCAL_DATA, "not-replicating"];
-const PROBE: Row = { auth: "nothing", retry: "read", servedDuring: ANY_STATE, onLearner: "always" };
+export const LOCAL_DATA: Outages = [...RESTART_OUTAGES, "disk-hung", "disk-full"];
+const ALL_OUTAGES: Outages = [...LOCAL_DATA, "not-replicating"];
+const PROBE: MethodPolicy = { auth: "nothing", retry: "read", servedDuring: ALL_OUTAGES, onLearner: "always" };
 
 export const METHODS: readonly MethodProperties[] = [
-  ...rowsOf(KV, {
+  ...defineMethods(KV, {
     range: { auth: "user", retry: "read", servedDuring: [], onLearner: "if serializable" },
     rangeStream: { auth: "user", retry: "never", servedDuring: [] },
     put: { auth: "user", retry: "write", servedDuring: [] },
@@ -75,33 +75,33 @@ export const METHODS: readonly MethodProperties[] = [
     compact: { auth: "user", retry: "write", servedDuring: [] },
   }),
   // Each watcher is checked when it is created, and a rejection is sent as a response on the stream.
-  ...rowsOf(Watch, { watch: { auth: "nothing", retry: "watch", servedDuring: [] } }),
-  ...rowsOf(Lease, {
+  ...defineMethods(Watch, { watch: { auth: "nothing", retry: "watch", servedDuring: [] } }),
+  ...defineMethods(Lease, {
     leaseGrant: { auth: "user", retry: "write", servedDuring: [] },
     leaseRevoke: { auth: "user", retry: "write", servedDuring: [] },
-    leaseKeepAlive: { auth: "user", retry: "read", servedDuring: [...RESTART, "disk-hung"] },
+    leaseKeepAlive: { auth: "user", retry: "read", servedDuring: [...RESTART_OUTAGES, "disk-hung"] },
     leaseTimeToLive: { auth: "user", retry: "write", servedDuring: [] },
     leaseLeases: { auth: "user", retry: "write", servedDuring: [] },
   }),
-  ...rowsOf(Cluster, {
+  ...defineMethods(Cluster, {
     memberAdd: { auth: "root", retry: "write", servedDuring: [] },
     memberRemove: { auth: "root", retry: "write", servedDuring: [] },
     memberUpdate: { auth: "root", retry: "write", servedDuring: [] },
     memberList: { auth: "user or certificate", retry: "read", servedDuring: LOCAL_DATA },
     memberPromote: { auth: "root", retry: "write", servedDuring: [] },
   }),
-  ...rowsOf(Maintenance, {
+  ...defineMethods(Maintenance, {
     // For reading alarms; changing them needs root.
     alarm: { auth: "user or certificate", retry: "write", servedDuring: [] },
-    status: { auth: "user or certificate", retry: "read", servedDuring: ANY_STATE, onLearner: "always" },
-    defragment: { auth: "root of this member", retry: "write", servedDuring: [...RESTART, "disk-full"] },
-    hash: { auth: "root of this member", retry: "write", servedDuring: ANY_STATE },
-    hashKV: { auth: "root of this member", retry: "write", servedDuring: ANY_STATE },
+    status: { auth: "user or certificate", retry: "read", servedDuring: ALL_OUTAGES, onLearner: "always" },
+    defragment: { auth: "root of this member", retry: "write", servedDuring: [...RESTART_OUTAGES, "disk-full"] },
+    hash: { auth: "root of this member", retry: "write", servedDuring: ALL_OUTAGES },
+    hashKV: { auth: "root of this member", retry: "write", servedDuring: ALL_OUTAGES },
     snapshot: { auth: "root of this member", retry: "read", servedDuring: LOCAL_DATA, onLearner: "always" },
-    moveLeader: { auth: "root", retry: "write", servedDuring: [...RESTART, "disk-hung"] },
+    moveLeader: { auth: "root", retry: "write", servedDuring: [...RESTART_OUTAGES, "disk-hung"] },
     downgrade: { auth: "root", retry: "write", servedDuring: [] },
   }),
-  ...rowsOf(Auth, {
+  ...defineMethods(Auth, {
     authEnable: { auth: "root", retry: "write", servedDuring: [] },
     authDisable: { auth: "root", retry: "write", servedDuring: [] },
     // Lets a client find out whether it must sign in.
@@ -122,32 +122,32 @@ export const METHODS: readonly MethodProperties[] = [
     roleGrantPermission: { auth: "root", retry: "write", servedDuring: [] },
     roleRevokePermission: { auth: "root", retry: "write", servedDuring: [] },
   }),
-  ...rowsOf(Lock, {
+  ...defineMethods(Lock, {
     lock: { auth: "user", retry: "write", servedDuring: [] },
     unlock: { auth: "user", retry: "write", servedDuring: [] },
   }),
-  ...rowsOf(Election, {
+  ...defineMethods(Election, {
     campaign: { auth: "user", retry: "write", servedDuring: [] },
     proclaim: { auth: "user", retry: "write", servedDuring: [] },
     leader: { auth: "user", retry: "write", servedDuring: [] },
     observe: { auth: "user", retry: "read", servedDuring: [] },
     resign: { auth: "user", retry: "write", servedDuring: [] },
   }),
-  ...rowsOf(Health, { check: PROBE, watch: PROBE }),
-  ...rowsOf(Tokens, { rotateKey: { auth: "root", retry: "write", servedDuring: [] } }),
-  ...rowsOf(Counters, { increment: { auth: "user", retry: "write", servedDuring: [] } }),
+  ...defineMethods(Health, { check: PROBE, watch: PROBE }),
+  ...defineMethods(Tokens, { rotateKey: { auth: "root", retry: "write", servedDuring: [] } }),
+  ...defineMethods(Counters, { increment: { auth: "user", retry: "write", servedDuring: [] } }),
 ];
 
 const BY_PATH = new Map(METHODS.map((method) => [method.path, method]));
 
 /** Returns undefined if the method's service is not in the table. */
-export function propertiesOf({ path }: Pick<Method, "path">): MethodProperties | undefined {
+export function methodPropertiesOf({ path }: Pick<Method, "path">): MethodProperties | undefined {
   return BY_PATH.get(path);
 }
 
-function rowsOf<Service extends DescService>(
+function defineMethods<Service extends DescService>(
   { typeName, methods }: Service,
-  rows: Readonly<Record<keyof Service["method"], Row>>,
+  rows: Readonly<Record<keyof Service["method"], MethodPolicy>>,
 ): MethodProperties[] {
   return methods.map((descriptor) => {
     const { name } = descriptor;

@@ -6,15 +6,15 @@ export class OpenStreams {
   private readonly checks = new Set<() => void>();
 
   /**
-   * Runs a stream's handler. If `errorOf` returns an error during a later `check`, the handler sees a cancelled call,
-   * and the result rejects with that error.
+   * Runs a stream's handler. If `currentRejection` returns an error during a later `check`, the handler sees a
+   * cancelled call, and the result rejects with that error.
    */
-  run(call: Call, handle: (call: Call) => Promise<void>, errorOf: () => RpcError | undefined): Promise<void> {
+  run(call: Call, handle: (call: Call) => Promise<void>, currentRejection: () => RpcError | undefined): Promise<void> {
     const cancellable = new CancellableCall(call);
     return new Promise((resolve, reject) => {
       const handled = handle(cancellable);
       const check = (): void => {
-        const error = errorOf();
+        const error = currentRejection();
         if (error === undefined) return;
         reject(error);
         cancellable.cancel();

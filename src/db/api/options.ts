@@ -40,15 +40,15 @@ function leaseTtlSecondsMin(electionTimeoutMs: number): number {
 }
 
 export function apiOptions(options: Partial<ApiOptions> & { readonly electionTimeoutMs?: number } = {}): ApiOptions {
-  const { electionTimeoutMs = 1000, ...given } = options;
-  const { progressNotifyMs = 600_000 } = given;
+  const { electionTimeoutMs = 1000, ...overrides } = options;
+  const { progressNotifyMs = 600_000 } = overrides;
   return {
     requestBytesMax: 1_572_864,
     txnOperationsMax: 128,
     bcryptCost: 10,
     leaseTtlSecondsMin: leaseTtlSecondsMin(electionTimeoutMs),
     streamsWithoutLeaderMs: 3 * electionTimeoutMs,
-    ...given,
+    ...overrides,
     progressNotifyMs: Math.max(progressNotifyMs, PROGRESS_NOTIFY_MS_MIN),
   };
 }

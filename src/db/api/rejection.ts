@@ -15,7 +15,7 @@ const NOT_CAPABLE = ["unavailable", "etcdserver: not capable"] as const;
  * request was never sent, and retries even a write. That works with the clients of etcd 3.4 to 3.7.
  */
 export const NO_CONNECTION = ["unavailable", "there is no connection available"] as const;
-const LEARNER = "etcdserver: rpc not supported for learner";
+const LEARNER_TEXT = "etcdserver: rpc not supported for learner";
 
 /** The JSON gateway closes the connection instead of sending this error. */
 export class DisconnectError extends RpcError {}
@@ -72,9 +72,9 @@ export function failoverError(
 /** Returns the error of a member that serves no calls yet (see Member.isCatchingUp). */
 export function firstCatchUpError(client: ClientProfile, { hasLeader }: { readonly hasLeader: boolean }): RpcError {
   if (client.kind === "go") return new RpcError(...NO_CONNECTION);
-  if (client.kind === "patroni") return new DisconnectError("unavailable", LEARNER);
-  if (client.kind === "other") return new RpcError("unavailable", LEARNER);
-  // Keelson's client would treat `LEARNER` as final if it has only one endpoint.
+  if (client.kind === "patroni") return new DisconnectError("unavailable", LEARNER_TEXT);
+  if (client.kind === "other") return new RpcError("unavailable", LEARNER_TEXT);
+  // Keelson's client would treat `LEARNER_TEXT` as final if it has only one endpoint.
   return client.requiresLeader && !hasLeader ? new RpcError(...NO_LEADER) : new RpcError(...NOT_CAPABLE);
 }
 
@@ -84,7 +84,7 @@ export function firstCatchUpError(client: ClientProfile, { hasLeader }: { readon
  */
 export function learnerError(client: ClientProfile, { kind }: MethodProperties): RpcError {
   const needsNewCode = client.kind === "go" && client.since === "3.6" && kind === "unary";
-  return new RpcError(needsNewCode ? "failed-precondition" : "unavailable", LEARNER);
+  return new RpcError(needsNewCode ? "failed-precondition" : "unavailable", LEARNER_TEXT);
 }
 
 /**

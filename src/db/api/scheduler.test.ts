@@ -13,14 +13,14 @@ function* longStep(name: string): Steps<string> {
 
 test("the scheduler spreads a burst of requests over several event loop iterations", async () => {
   const scheduler = new Scheduler(systemClock);
-  const answers = ["a", "b", "c"].map((name) => scheduler.timeSliced(longStep(name)));
+  const answers = ["a", "b", "c"].map((name) => scheduler.runTimeSliced(longStep(name)));
   assert.deepEqual(
     answers.map((answer) => answer instanceof Promise),
     [false, true, true],
   );
   assert.deepEqual(await Promise.all(answers), ["a", "b", "c"]);
   await new Promise(setImmediate);
-  assert.equal(scheduler.timeSliced(longStep("d")), "d", "the next iteration has a new time budget");
+  assert.equal(scheduler.runTimeSliced(longStep("d")), "d", "the next iteration has a new time budget");
 });
 
 test("the scheduler yields to the event loop even if the clock does not advance", async () => {
@@ -30,7 +30,7 @@ test("the scheduler yields to the event loop even if the clock does not advance"
     for (let step = 0; step < 100_000 && !hasCome; step++) yield;
     return hasCome;
   }
-  const result = scheduler.timeSliced(waiting());
+  const result = scheduler.runTimeSliced(waiting());
   await scheduler.nextTurn();
   hasCome = true;
   assert.equal(await result, true);

@@ -30,7 +30,7 @@ export class Scheduler {
   }
 
   /** Runs `steps`, the first one immediately if this turn has time. Rejects with RpcError when `call` is cancelled. */
-  timeSliced<Result>(steps: Steps<Result>, call?: Pick<Call, "onCancel">): Promise<Result> | Result {
+  runTimeSliced<Result>(steps: Steps<Result>, call?: Pick<Call, "onCancel">): Promise<Result> | Result {
     if (this.hasTime()) {
       const first = steps.next();
       if (first.done === true) return first.value;

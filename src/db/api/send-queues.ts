@@ -17,7 +17,7 @@ const CACHE_MS = 400;
 /** Reads the send queue lengths of client connections. */
 export class SendQueues {
   private readonly clock: Clock;
-  private reading: Promise<ReadonlyMap<string, number>> | undefined;
+  private cachedQueues: Promise<ReadonlyMap<string, number>> | undefined;
   private expiresAt = 0;
 
   constructor(clock: Clock) {
@@ -27,8 +27,8 @@ export class SendQueues {
   /** Resolves with the bytes that the client has not acknowledged, or 0 if the system doesn't report them. */
   async bytesOf(socket: ClientSocket | undefined): Promise<number> {
     if (!(socket instanceof Socket)) return 0;
-    if (this.reading === undefined || this.clock.now() >= this.expiresAt) this.reading = this.read();
-    return (await this.reading).get(`${socket.localPort} ${socket.remotePort}`) ?? 0;
+    if (this.cachedQueues === undefined || this.clock.now() >= this.expiresAt) this.cachedQueues = this.read();
+    return (await this.cachedQueues).get(`${socket.localPort} ${socket.remotePort}`) ?? 0;
   }
 
   private async read(): Promise<ReadonlyMap<string, number>> {

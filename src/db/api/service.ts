@@ -60,7 +60,7 @@ export const HIGH_WATER_BYTES = 65_536;
  * Larger responses are sent in chunks as the client reads them. Those that can be encoded lazily are never in memory as
  * a whole.
  */
-export const WHOLE_BYTES_MAX = 4_194_304;
+export const UNCHUNKED_BYTES_MAX = 4_194_304;
 
 /** Whether a compaction is waiting for a slow reader, and how long it can afford to wait. See drain-timeout.ts. */
 export type CompactionWait = "none" | CompactionUrgency;
@@ -93,11 +93,11 @@ export class Encoded {
   /** A response that is already in memory. */
   static whole(chunks: readonly Uint8Array[]): Encoded {
     const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
-    return new Encoded(chunks, { length, release: nothing });
+    return new Encoded(chunks, { length, release: noop });
   }
 }
 
-function nothing(): void {}
+function noop(): void {}
 
 /** Consecutive responses of a stream that share most of their bytes. */
 export class PreparedSeries<Response> {
@@ -159,7 +159,7 @@ export type Handlers<Service extends DescService> = {
 };
 
 /** Any message, as a handler returns it. */
-export type Init = MessageInitShape<DescMessage>;
+export type AnyMessageInit = MessageInitShape<DescMessage>;
 type Shape = MessageShape<DescMessage>;
 
 interface AnyMethod {
@@ -183,9 +183,9 @@ interface AnyMethod {
 
 /** A method and its handler with their types erased, as transports use them. */
 export type BoundMethod =
-  | (AnyMethod & { readonly kind: "unary"; readonly handle: Unary<Shape, Init> })
-  | (AnyMethod & { readonly kind: "server_stream"; readonly handle: ServerStreaming<Shape, Init> })
-  | (AnyMethod & { readonly kind: "bidi_stream"; readonly handle: Streaming<Shape, Init> });
+  | (AnyMethod & { readonly kind: "unary"; readonly handle: Unary<Shape, AnyMessageInit> })
+  | (AnyMethod & { readonly kind: "server_stream"; readonly handle: ServerStreaming<Shape, AnyMessageInit> })
+  | (AnyMethod & { readonly kind: "bidi_stream"; readonly handle: Streaming<Shape, AnyMessageInit> });
 
 /** Binds a service to its handlers. For `repeatable`, see BoundMethod.isRepeatable. */
 export function bind<Service extends DescService>(
@@ -215,11 +215,11 @@ export function boundMethod(
   };
   switch (method.methodKind) {
     case "unary":
-      return { ...common, kind: "unary", handle: handle as Unary<Shape, Init> };
+      return { ...common, kind: "unary", handle: handle as Unary<Shape, AnyMessageInit> };
     case "server_streaming":
-      return { ...common, kind: "server_stream", handle: handle as ServerStreaming<Shape, Init> };
+      return { ...common, kind: "server_stream", handle: handle as ServerStreaming<Shape, AnyMessageInit> };
     case "bidi_streaming":
-      return { ...common, kind: "bidi_stream", handle: handle as Streaming<Shape, Init> };
+      return { ...common, kind: "bidi_stream", handle: handle as Streaming<Shape, AnyMessageInit> };
     case "client_streaming":
       throw new Error(`${common.path}: client-streaming methods are not supported`);
     default:

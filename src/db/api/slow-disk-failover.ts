@@ -4,7 +4,7 @@
 // member, and slow service is better than none. So each connection is served for a second before one call is rejected.
 import type { Clock } from "../../base/index.ts";
 
-const SERVED_MS = 1000;
+const SERVICE_PERIOD_MS = 1000;
 /** This class is not notified of closed connections, so the map is cleared when it reaches this size. */
 const CONNECTIONS_MAX = 100_000;
 
@@ -22,7 +22,7 @@ export class SlowDiskFailover {
     const now = this.clock.now();
     const since = this.servedSince.get(client);
     if (since !== undefined) {
-      if (now - since < SERVED_MS) return false;
+      if (now - since < SERVICE_PERIOD_MS) return false;
       this.servedSince.delete(client); // the next call starts a new period
       return true;
     }

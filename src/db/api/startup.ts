@@ -5,7 +5,7 @@ import { METHODS, type MethodProperties } from "./methods.ts";
 import { failoverError } from "./rejection.ts";
 import { type BoundMethod, boundMethod, type Call, unlessCancelled } from "./service.ts";
 import { healthService } from "./services/health-service.ts";
-import { tooWide } from "./wide-requests.ts";
+import { tooManyFieldsError } from "./wide-requests.ts";
 
 export class Startup {
   /** The methods by path. `finish` replaces the placeholders in place, so that open connections keep working. */
@@ -17,12 +17,12 @@ export class Startup {
   constructor() {
     for (const properties of METHODS) {
       const handle = async (...args: readonly unknown[]): Promise<unknown> => {
-        const started = await this.started(placeholder, properties, args.at(-1) as Call);
-        return Reflect.apply(started.handle, undefined, args);
+        const method = await this.waitForMethod(placeholder, properties, args.at(-1) as Call);
+        return Reflect.apply(method.handle, undefined, args);
       };
       const placeholder: BoundMethod = {
         ...boundMethod(properties.descriptor, { handle, isRepeatable: properties.name === "Range" }),
-        checkCaller: async (call) => (await this.started(placeholder, properties, call)).checkCaller?.(call),
+        checkCaller: async (call) => (await this.waitForMethod(placeholder, properties, call)).checkCaller?.(call),
       };
       this.methods.set(placeholder.path, placeholder);
     }
@@ -43,7 +43,11 @@ export class Startup {
   }
 
   /** Waits for startup and returns the real method. If this rejects with RpcError, the call was not executed. */
-  private async started(placeholder: BoundMethod, properties: MethodProperties, call: Call): Promise<BoundMethod> {
+  private async waitForMethod(
+    placeholder: BoundMethod,
+    properties: MethodProperties,
+    call: Call,
+  ): Promise<BoundMethod> {
     await unlessCancelled(call, this.waitIsOver.promise);
     if (this.reason !== undefined) throw failoverError(clientProfileOf(call), properties, { reason: this.reason });
     const method = this.methods.get(placeholder.path);
@@ -53,5 +57,5 @@ export class Startup {
 }
 
 function refuseWide(): Promise<void> {
-  return Promise.reject(tooWide());
+  return Promise.reject(tooManyFieldsError());
 }

@@ -12,7 +12,7 @@ export const NARROW_FIELDS_MAX = 1000;
  * Returns the error for an anonymous wide request to a method that otherwise needs no authentication. etcd's text for a
  * call without a token, "user name is empty", would mislead the caller of Authenticate.
  */
-export function tooWide(): RpcError {
+export function tooManyFieldsError(): RpcError {
   const text = `request has more than ${NARROW_FIELDS_MAX} fields, which only users may send; sign in first`;
   return new RpcError("resource-exhausted", text);
 }

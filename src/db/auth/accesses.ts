@@ -22,7 +22,7 @@ export function* accessesOf(command: Command): Generator<Access, void, undefined
       return yield* accessesOfParts([command]);
     case "increment":
       yield { mode: "write", keys: keyInterval(command.request.key, undefined) };
-      return yield* readOf(command.request);
+      return yield* readAccessOf(command.request);
     case "compact":
       return yield { mode: "write", keys: EVERY_KEY };
     case "lease-revoke":
@@ -32,7 +32,7 @@ export function* accessesOf(command: Command): Generator<Access, void, undefined
 }
 
 /** A read of one key or a range, or a comparison. */
-export function* readOf({
+export function* readAccessOf({
   key,
   rangeEnd,
 }: {
@@ -46,7 +46,7 @@ function* accessesOfParts(parts: Iterable<TxnPart>): Generator<Access, void, und
   const leases = new Set<LeaseId>();
   for (const part of parts) {
     if (part.type === "compare" || part.type === "range") {
-      yield* readOf(part.request);
+      yield* readAccessOf(part.request);
       continue;
     }
     const keys = keyInterval(part.request.key, part.type === "put" ? undefined : part.request.rangeEnd);

@@ -39,7 +39,7 @@ export type Principal = "cluster" | Pick<User, "name" | "since">;
 export const NO_SUCH_USER = Number.MAX_SAFE_INTEGER;
 
 /** A command with its principal. `by` is undefined for an anonymous caller. */
-export interface Attributed {
+export interface WithPrincipal {
   readonly by?: Principal | undefined;
 }
 

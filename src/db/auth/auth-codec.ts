@@ -32,12 +32,12 @@ export function writeRecord({ isEnabled, revision, tokenKey, users, roles }: Aut
   writer.varint(revision);
   writer.bytes(tokenKey);
   writer.count(users.length);
-  for (const { name, roles: held, passwordHash, since } of users) {
+  for (const { name, roles: userRoles, passwordHash, since } of users) {
     writer.text(name);
     writeOptionalText(writer, passwordHash);
     writer.varint(since);
-    writer.count(held.length);
-    for (const role of held) writer.text(role);
+    writer.count(userRoles.length);
+    for (const role of userRoles) writer.text(role);
   }
   writer.count(roles.length);
   for (const { name, permissions } of roles) {
@@ -64,7 +64,7 @@ export function readRecord(bytes: Uint8Array): AuthRecord | undefined {
     })),
     roles: reader.list(() => ({ name: reader.text(), permissions: reader.list(() => readPermission(reader)) })),
   };
-  return reader.isWhole ? record : undefined;
+  return reader.isFullyRead ? record : undefined;
 }
 
 const CHANGES = [

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ByteReader, ByteWriter } from "../../base/index.ts";
 import { BoltFile, MemoryEngine, Store } from "../mvcc/index.ts";
-import { readOf } from "./accesses.ts";
+import { readAccessOf } from "./accesses.ts";
 import { type AuthChange, NO_SUCH_USER, type Principal } from "./auth-change.ts";
 import { readPrincipal, writePrincipal } from "./auth-codec.ts";
 import { AuthState } from "./auth-state.ts";
-import { bucketsOf, restoreUsers } from "./backup.ts";
+import { authBucketsOf, restoreUsers } from "./backup.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const APP = { type: "readwrite", key: bytes("app/"), rangeEnd: bytes("app0") } as const;
@@ -43,7 +43,7 @@ test("AuthState reloads the same users, roles and token key from its store", () 
 
 function backupOf({ store, auth }: ReturnType<typeof withUsers>): Buffer {
   store.commit(1);
-  return Buffer.concat([...store.backup(bucketsOf(auth)).chunks]);
+  return Buffer.concat([...store.backup(authBucketsOf(auth)).chunks]);
 }
 
 function restoredFrom(file: Buffer): AuthState {
@@ -86,7 +86,7 @@ test("a backup stores user and role names in byte order", () => {
     auth.apply({ type: "auth", change: { type: "user-add", user: name, passwordHash: "" }, by: "cluster" });
     auth.apply({ type: "auth", change: { type: "role-add", role: name }, by: "cluster" });
   }
-  const [, ...buckets] = bucketsOf(auth);
+  const [, ...buckets] = authBucketsOf(auth);
   for (const { name, rows } of buckets)
     assert.deepEqual(
       [...rows].map(([key]) => new TextDecoder().decode(key)),
@@ -126,7 +126,7 @@ test("no user principal is encoded like the cluster principal", () => {
 /** Checks a read of "app/a" by the user "certificate", who has the role "app". Returns the rejection, if any. */
 function refusalOfRead(auth: AuthState): string | undefined {
   const user = { name: "certificate", since: auth.user("certificate")?.since ?? 0 };
-  return auth.refusalOf(user, readOf({ key: bytes("app/a") }));
+  return auth.refusalOf(user, readAccessOf({ key: bytes("app/a") }));
 }
 
 function change(auth: AuthState, ...changes: readonly AuthChange[]): void {

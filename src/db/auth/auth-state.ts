@@ -7,7 +7,6 @@ import { assert } from "../../base/index.ts";
 import { keyInterval, type Store } from "../mvcc/index.ts";
 import { type Access, accessesOf } from "./accesses.ts";
 import {
-  type Attributed,
   type AuthChange,
   type AuthCommand,
   type AuthRefusal,
@@ -17,12 +16,13 @@ import {
   NO_SUCH_USER,
   type Principal,
   type User,
+  type WithPrincipal,
 } from "./auth-change.ts";
 import { type AuthRecord, NO_USERS, readRecord, writeRecord } from "./auth-codec.ts";
 import { KeySet } from "./key-set.ts";
 
 /** The name of the auth record in the store's metadata. */
-export const RECORD = "auth";
+export const AUTH_META_KEY = "auth";
 /** The name of the user and of the role that may do everything. */
 export const ROOT = "root";
 
@@ -50,11 +50,11 @@ export class AuthState {
 
   constructor(store: Store) {
     this.store = store;
-    const bytes = store.getMeta(RECORD);
+    const bytes = store.getMeta(AUTH_META_KEY);
     const record = bytes === undefined ? NO_USERS : readRecord(bytes);
     assert(record !== undefined, "the users in the store have a known format");
     this.record = record;
-    this.index();
+    this.rebuildIndexes();
   }
 
   /** Whether users must sign in. */
@@ -108,20 +108,20 @@ export class AuthState {
    * Returns a refusal if the command's principal may not execute it. Called when the command is applied, so a
    * permission that was revoked earlier in the log never counts.
    */
-  checkAuthorization(command: Parameters<typeof accessesOf>[0] & Attributed): AuthRefusal | undefined {
+  checkAuthorization(command: Parameters<typeof accessesOf>[0] & WithPrincipal): AuthRefusal | undefined {
     if (!this.isEnabled || command.type === "lease-checkpoint") return undefined;
     return this.refusalOf(command.by, accessesOf(command));
   }
 
-  apply({ change, by }: AuthCommand & Attributed): AuthResult | Refused {
+  apply({ change, by }: AuthCommand & WithPrincipal): AuthResult | Refused {
     const refused = this.refusalUnlessRoot(by);
     if (refused !== undefined) return refuse(refused);
-    const changed = this.changed(change);
+    const changed = this.recordAfter(change);
     if ("refused" in changed) return changed;
     if (changed !== this.record) {
       this.record = changed;
-      this.index();
-      this.store.putMeta(RECORD, writeRecord(changed));
+      this.rebuildIndexes();
+      this.store.putMeta(AUTH_META_KEY, writeRecord(changed));
     }
     return { type: "auth" };
   }
@@ -130,18 +130,18 @@ export class AuthState {
    * Returns the keys that a user's roles permit. Ignores the unlimited access of the root role, which callers check.
    */
   grantsOf({ roles }: User): Grants {
-    const list = JSON.stringify(roles);
-    const known = this.grants.get(list);
-    if (known !== undefined) return known;
+    const cacheKey = JSON.stringify(roles);
+    const cached = this.grants.get(cacheKey);
+    if (cached !== undefined) return cached;
     const permissions = roles.flatMap((role) => this._roles.get(role)?.permissions ?? []);
-    const setOf = (mode: Access["mode"]) =>
+    const keySetFor = (mode: Access["mode"]) =>
       new KeySet(
         permissions
           .filter(({ type }) => type === mode || type === "readwrite")
           .map(({ key, rangeEnd }) => keyInterval(key, rangeEnd)),
       );
-    const grants = { read: setOf("read"), write: setOf("write") };
-    this.grants.set(list, grants);
+    const grants = { read: keySetFor("read"), write: keySetFor("write") };
+    this.grants.set(cacheKey, grants);
     return grants;
   }
 
@@ -162,11 +162,11 @@ export class AuthState {
   /**
    * Returns the record after a change, or a refusal. If the change has no effect, returns the current record itself.
    */
-  private changed(change: AuthChange): AuthRecord | Refused {
+  private recordAfter(change: AuthChange): AuthRecord | Refused {
     const record = this.record;
     switch (change.type) {
       case "enable":
-        return this.enabled(change.tokenKey);
+        return this.withAuthEnabled(change.tokenKey);
       case "disable":
         return record.isEnabled ? this.next({ isEnabled: false, tokenKey: new Uint8Array(0) }) : record;
       case "token-key":
@@ -184,7 +184,7 @@ export class AuthState {
     }
   }
 
-  private enabled(tokenKey: Uint8Array): AuthRecord | Refused {
+  private withAuthEnabled(tokenKey: Uint8Array): AuthRecord | Refused {
     if (this.isEnabled) return this.record;
     const root = this._users.get(ROOT);
     if (root === undefined) return refuse("root-user-missing");
@@ -265,7 +265,7 @@ export class AuthState {
   }
 
   /** Rebuilds the lookup maps from the record. */
-  private index(): void {
+  private rebuildIndexes(): void {
     this._users.clear();
     this._roles.clear();
     this.grants.clear();

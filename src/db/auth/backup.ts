@@ -4,7 +4,7 @@ import { assert, decodeText, encodeText, MessageReader, MessageWriter, viewOf } 
 import { type BucketRows, keyInterval, type Row, requireCountable, type Store } from "../mvcc/index.ts";
 import { type AuthRole, type KeyPermission, PERMISSION_TYPES, type User } from "./auth-change.ts";
 import { type AuthRecord, NO_USERS, writeRecord } from "./auth-codec.ts";
-import { type AuthState, RECORD } from "./auth-state.ts";
+import { AUTH_META_KEY, type AuthState } from "./auth-state.ts";
 
 const ENABLED = "authEnabled";
 const REVISION = "authRevision";
@@ -15,7 +15,7 @@ const FIELD_BYTES = 12;
  * Buckets and rows are in the byte order of their names, as the file requires. JavaScript's string order differs: an
  * emoji sorts before "Ａ".
  */
-export function bucketsOf({ isEnabled, revision, users, roles }: AuthState): readonly BucketRows[] {
+export function authBucketsOf({ isEnabled, revision, users, roles }: AuthState): readonly BucketRows[] {
   if (revision === 1) return []; // the auth state was never changed
   const revisionBytes = new Uint8Array(8);
   new DataView(revisionBytes.buffer).setBigUint64(0, BigInt(revision));
@@ -58,12 +58,12 @@ export function restoreUsers(store: Store, rowsOf: (bucket: string) => Iterable<
     users,
     roles,
   };
-  store.putMeta(RECORD, writeRecord(record));
+  store.putMeta(AUTH_META_KEY, writeRecord(record));
 }
 
 function encodeUser({ name, passwordHash, roles }: User): Uint8Array {
   const [names, password] = [roles.map(encodeText), encodeText(passwordHash ?? "")];
-  return message([encodeText(name), password, ...names], (writer) => {
+  return encodeMessage([encodeText(name), password, ...names], (writer) => {
     writer.bytes(1, encodeText(name));
     writer.bytes(2, password);
     for (const role of names) writer.explicitBytes(3, role);
@@ -79,21 +79,21 @@ function decodeUser(bytes: Uint8Array): Omit<User, "since"> {
     if (field === 1) name = decodeText(reader.bytes());
     else if (field === 2) password = decodeText(reader.bytes());
     else if (field === 3) roles.push(decodeText(reader.bytes()));
-    else if (field === 4) hasPassword = !isSet(reader.bytes());
+    else if (field === 4) hasPassword = !readNoPassword(reader.bytes());
     else reader.skip();
   }
   return { name, roles, passwordHash: hasPassword ? password : undefined };
 }
 
 /** Reads `no_password`, the only field of a user's options. */
-function isSet(options: Uint8Array): boolean {
+function readNoPassword(options: Uint8Array): boolean {
   const reader = new MessageReader(options);
   return reader.next() === 1 && reader.number() === 1;
 }
 
 function encodeRole({ name, permissions }: AuthRole): Uint8Array {
   const encoded = permissions.map(encodePermission);
-  return message([encodeText(name), ...encoded], (writer) => {
+  return encodeMessage([encodeText(name), ...encoded], (writer) => {
     writer.bytes(1, encodeText(name));
     for (const permission of encoded) writer.explicitBytes(2, permission);
   });
@@ -112,7 +112,7 @@ function decodeRole(bytes: Uint8Array): AuthRole {
 }
 
 function encodePermission({ type, key, rangeEnd }: KeyPermission): Uint8Array {
-  return message([key, rangeEnd], (writer) => {
+  return encodeMessage([key, rangeEnd], (writer) => {
     writer.number(1, PERMISSION_TYPES.indexOf(type));
     writer.bytes(2, key);
     writer.bytes(3, rangeEnd);
@@ -134,7 +134,7 @@ function decodePermission(bytes: Uint8Array): KeyPermission {
 }
 
 /** Encodes a message in a buffer that is sized for these parts and their tags. */
-function message(parts: readonly Uint8Array[], write: (writer: MessageWriter) => void): Uint8Array {
+function encodeMessage(parts: readonly Uint8Array[], write: (writer: MessageWriter) => void): Uint8Array {
   const length = parts.reduce((sum, part) => sum + part.length + FIELD_BYTES, FIELD_BYTES);
   const writer = new MessageWriter(new Uint8Array(length));
   write(writer);

@@ -1,8 +1,7 @@
 // Users, roles and permissions, as replicated state that only log entries change. A command's permissions are checked
 // when the command is applied. Start reading at auth-state.ts.
-export { type Access, accessesOf, readOf } from "./accesses.ts";
+export { type Access, accessesOf, readAccessOf } from "./accesses.ts";
 export {
-  type Attributed,
   type AuthChange,
   type AuthCommand,
   type AuthRefusal,
@@ -14,7 +13,8 @@ export {
   PERMISSION_TYPES,
   type Principal,
   type User,
+  type WithPrincipal,
 } from "./auth-change.ts";
 export { readChange, readPrincipal, writeChange, writePrincipal } from "./auth-codec.ts";
 export { type AuthReader, AuthState, ROOT } from "./auth-state.ts";
-export { bucketsOf, restoreUsers } from "./backup.ts";
+export { authBucketsOf, restoreUsers } from "./backup.ts";

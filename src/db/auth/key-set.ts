@@ -10,14 +10,14 @@ export class KeySet {
 
   constructor(ranges: Iterable<KeyInterval>) {
     const spans = [...ranges].map(spanOf).filter(({ from, end }) => from < end);
-    this.spans = joined(spans.sort((a, b) => (a.from < b.from ? -1 : 1)));
+    this.spans = mergeSpans(spans.sort((a, b) => (a.from < b.from ? -1 : 1)));
   }
 
   /** Whether every possible key of a range is in the set. */
   includes(range: KeyInterval): boolean {
     const { from, end } = spanOf(range);
-    const before = this.lastFrom(from);
-    return before !== undefined && from < before.end && end <= before.end;
+    const span = this.spanAtOrBefore(from);
+    return span !== undefined && from < span.end && end <= span.end;
   }
 
   /**
@@ -26,7 +26,7 @@ export class KeySet {
    */
   includesAll(keyFrom: (from: Span["from"]) => Span["from"] | undefined): boolean {
     for (let key = keyFrom(""); key !== undefined; ) {
-      const span = this.lastFrom(key);
+      const span = this.spanAtOrBefore(key);
       if (span === undefined || span.end <= key) return false;
       key = keyFrom(span.end);
     }
@@ -34,13 +34,13 @@ export class KeySet {
   }
 
   /** The last span that begins at `key` or before. */
-  private lastFrom(key: Span["from"]): Span | undefined {
+  private spanAtOrBefore(key: Span["from"]): Span | undefined {
     return this.spans[countWhile(this.spans, ({ from }) => from <= key) - 1];
   }
 }
 
 /** Merges spans that overlap or are adjacent. */
-function joined(sorted: readonly Span[]): readonly Span[] {
+function mergeSpans(sorted: readonly Span[]): readonly Span[] {
   const spans: Span[] = [];
   for (const span of sorted) {
     const last = spans.at(-1);

@@ -3,7 +3,7 @@
 
 import type { Clock } from "../../base/index.ts";
 import type { Member } from "../api/index.ts";
-import type { Attributed, Principal } from "../auth/index.ts";
+import type { Principal, WithPrincipal } from "../auth/index.ts";
 import type { ClusterCommand, ClusterMember, Replica } from "../replica/index.ts";
 import type { MemberConfig } from "./config.ts";
 import { badTransferee, notLeader, timedOut, unhealthy } from "./errors.ts";
@@ -25,7 +25,7 @@ interface Parts {
 }
 
 /** Proposes a command, and resolves when it has been applied. */
-type Execute = (command: ClusterCommand & Attributed) => Promise<unknown>;
+type Execute = (command: ClusterCommand & WithPrincipal) => Promise<unknown>;
 
 /** How long a member must have been connected, or a cluster must have had its leader, to count as healthy. */
 const HEALTHY_MS = 5000;

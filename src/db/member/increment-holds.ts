@@ -13,7 +13,7 @@
 // A hold only delays proposals. It is not replicated state, and safety doesn't depend on it. A held increment is
 // proposed even if its client has timed out: like any call with an unknown outcome, it may apply after later calls.
 import type { Clock } from "../../base/index.ts";
-import type { Attributed } from "../auth/index.ts";
+import type { WithPrincipal } from "../auth/index.ts";
 import { type Command, type Compare, keyInterval } from "../mvcc/index.ts";
 import type { MemberCommand, MemberCommandResult, ReplicaObserver } from "../replica/index.ts";
 import type { WriteGate } from "./replicated-member.ts";
@@ -41,12 +41,12 @@ interface TrackedKey {
 
 export class IncrementHolds {
   readonly #clock: Clock;
-  readonly #isPermitted: (command: Command & Attributed) => boolean;
+  readonly #isPermitted: (command: Command & WithPrincipal) => boolean;
   /** Ordered by `lastConflictMs`. */
   readonly #keys = new Map<string, TrackedKey>();
   #isStopped = false;
 
-  constructor(clock: Clock, isPermitted: (command: Command & Attributed) => boolean) {
+  constructor(clock: Clock, isPermitted: (command: Command & WithPrincipal) => boolean) {
     this.#clock = clock;
     this.#isPermitted = isPermitted;
   }

@@ -5,7 +5,7 @@ import { assert, type Clock, type Timer } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { CompactionUrgency } from "../api/index.ts";
 import { authError, isAuthRefusal, type Member, type MemberStatus } from "../api/index.ts";
-import type { Attributed, AuthCommand, AuthReader } from "../auth/index.ts";
+import type { AuthCommand, AuthReader, WithPrincipal } from "../auth/index.ts";
 import { UNKNOWN_MEMBER } from "../join/index.ts";
 import type { Command, CommandResult, LeaseId, LeaseTtl, Refused, WatchableReader } from "../mvcc/index.ts";
 import { threatensDisk } from "../mvcc/index.ts";
@@ -281,7 +281,7 @@ export class ReplicatedMember implements Member {
    * Proposes a command, and waits for its outcome. Rejects with RpcError if the cluster rejects the command, or if the
    * outcome is unknown.
    */
-  execute(command: Command & Attributed): Promise<CommandResult | Refused>;
+  execute(command: Command & WithPrincipal): Promise<CommandResult | Refused>;
   execute(command: MemberCommand): Promise<MemberCommandResult>;
   execute(command: MemberCommand): Promise<MemberCommandResult> {
     const admission = this.gate?.roomFor(command);
@@ -306,7 +306,7 @@ export class ReplicatedMember implements Member {
     return this.rejectUnderAlarm(error);
   }
 
-  changeUsers(command: AuthCommand & Attributed): Promise<void> {
+  changeUsers(command: AuthCommand & WithPrincipal): Promise<void> {
     return this.administer(command);
   }
 
@@ -417,7 +417,7 @@ export class ReplicatedMember implements Member {
    * Executes a membership or authentication change, after waiting for the bootstrap to finish. A new cluster starts
    * serving reads one commit before it records its members and its version, and would reject the change until then.
    */
-  private async administer(command: (ClusterCommand | AuthCommand) & Attributed): Promise<void> {
+  private async administer(command: (ClusterCommand | AuthCommand) & WithPrincipal): Promise<void> {
     const deadline = this.clock.now() + this.requestTimeoutMs;
     while (
       !this.mutableReplica.isBootstrapped &&

@@ -1,7 +1,7 @@
 // Tests backup round trips with data of various sizes, and the rejection of invalid files.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finish, MessageWriter } from "../../base/index.ts";
+import { MessageWriter, runAllSteps } from "../../base/index.ts";
 import { backupOf, restoreBackup } from "./backup.ts";
 import { PAGE_BYTES } from "./bolt/pages.ts";
 import { BoltError, BoltFile } from "./bolt/reader.ts";
@@ -43,7 +43,7 @@ test("restoring a backup preserves keys, revisions, leases and the compaction re
   const copy = restored(fileOf(store));
   assert.equal(copy.revision, store.revision);
   assert.equal(copy.compactRevision, store.compactRevision);
-  assert.deepEqual(finish(copy.hashKv(0)), finish(store.hashKv(0)));
+  assert.deepEqual(runAllSteps(copy.hashKv(0)), runAllSteps(store.hashKv(0)));
   assert.deepEqual(copy.leaseKeys(77n), store.leaseKeys(77n));
 });
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finish, Prng } from "../../base/index.ts";
+import { Prng, runAllSteps } from "../../base/index.ts";
 import { bytesOf } from "./bytes.ts";
 import type { Command, RequestOp, TxnRequest } from "./requests.ts";
 import { revisionOf } from "./revision.ts";
@@ -89,7 +89,7 @@ test("a range that is being read keeps its revision through a compaction", () =>
   for (const key of ["a", "b"]) put(store, key);
   const cursor = store.openRange({ key: bytesOf("a"), rangeEnd: bytesOf("z") });
   assert.ok("next" in cursor);
-  finish(cursor.prepare(new StepBudget()));
+  runAllSteps(cursor.prepare(new StepBudget()));
   const nextKey = () => cursor.next({ keysMax: 1, bytesMax: 1000 });
   assert.partialDeepStrictEqual(nextKey(), [{ modRevision: 2 }]);
   put(store, "b");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finish } from "../../base/index.ts";
+import { runAllSteps } from "../../base/index.ts";
 import { bytesOf } from "./bytes.ts";
 import { MemoryEngine } from "./storage/memory-engine.ts";
 import { Store } from "./store.ts";
@@ -14,7 +14,7 @@ test("HashKV runs in steps, and is unaffected by concurrent writes and compactio
     void store.apply({ type: "put", request: { key: bytesOf(key), value: new Uint8Array(9) } });
   for (let count = 0; count < KEYS; count++) put(`key${count % 7000}`);
   store.apply({ type: "compact", revision: 5000 });
-  const expected = finish(store.hashKv(0));
+  const expected = runAllSteps(store.hashKv(0));
   const { revision } = store;
   const steps = store.hashKv(0);
   let [taken, step] = [0, steps.next()];
@@ -26,7 +26,7 @@ test("HashKV runs in steps, and is unaffected by concurrent writes and compactio
   assert.deepEqual(step.value, expected);
   assert.ok(taken >= KEYS / ROWS_A_STEP_MAX, `${taken} steps`);
   assert.ok(store.continueCompaction(KEYS), "then compaction goes on");
-  assert.deepEqual(finish(store.hashKv(6000)), { refused: "compacted" });
+  assert.deepEqual(runAllSteps(store.hashKv(6000)), { refused: "compacted" });
 });
 
 test("HashKV of deleted keys does not depend on compaction progress", () => {
@@ -35,7 +35,7 @@ test("HashKV of deleted keys does not depend on compaction progress", () => {
   store.apply({ type: "delete-range", request: { key: bytesOf("b") } });
   store.apply({ type: "compact", revision: store.revision });
   store.apply({ type: "delete-range", request: { key: bytesOf("a") } });
-  const before = finish(store.hashKv(0));
+  const before = runAllSteps(store.hashKv(0));
   while (!store.continueCompaction(1));
-  assert.deepEqual(finish(store.hashKv(0)), before);
+  assert.deepEqual(runAllSteps(store.hashKv(0)), before);
 });

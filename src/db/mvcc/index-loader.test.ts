@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finish, Prng } from "../../base/index.ts";
+import { Prng, runAllSteps } from "../../base/index.ts";
 import { END_OF_KEYS } from "./bytes.ts";
 import { IndexLoader, PARTITION_KEYS_MAX } from "./index-loader.ts";
 import { KeyIndex } from "./key-index.ts";
@@ -43,7 +43,7 @@ for (const [order, keyAt] of Object.entries(ORDERS)) {
     }
     assert.ok(splits >= 4, `${splits} splits`);
     assert.equal(loader.memoryBytes, written.memoryBytes);
-    const loaded = finish(loader.building());
+    const loaded = runAllSteps(loader.building());
     assert.deepEqual(contentOf(loaded, [KEYS, last]), contentOf(written, [KEYS, last]));
 
     for (const index of [written, loaded]) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finish, Prng } from "../../base/index.ts";
+import { Prng, runAllSteps } from "../../base/index.ts";
 import { KeyIndex } from "./key-index.ts";
 import { RangeCounts } from "./range-counts.ts";
 import { StepBudget } from "./step-budget.ts";
@@ -48,7 +48,7 @@ for (const seed of [1, 2, 3]) {
         for (let end: string | undefined = to; end !== undefined; )
           end = index.visit({ from, to: end }, chunk, ({ key }) => descending.push(key));
         assert.equal(descending.join(), expected.toReversed().join());
-        assert.equal(finish(counts.countingPage({ from, to, at }, new StepBudget())), expected.length);
+        assert.equal(runAllSteps(counts.countingPage({ from, to, at }, new StepBudget())), expected.length);
         const tombstones = [...deletedAt].flatMap(([key, when]) => (when >= compacted && !live.has(key) ? key : []));
         const whole = { at: compacted, keysMax: Number.POSITIVE_INFINITY };
         const { count } = index.countRetained({ from, to }, whole, { isFinished });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finish } from "../../base/index.ts";
+import { runAllSteps } from "../../base/index.ts";
 import { StepBudget } from "./step-budget.ts";
 import { MemoryEngine } from "./storage/memory-engine.ts";
 import { Store } from "./store.ts";
@@ -15,7 +15,7 @@ test("Store.phase reports a long command, a large commit and replacement by a sn
   for (const step of [
     () => deleting.next(),
     () => store.commitAhead(10),
-    () => finish(deleting),
+    () => runAllSteps(deleting),
     () => store.commit(101),
     () => store.replaced(),
   ]) {

@@ -1,6 +1,6 @@
 // The in-memory state of a store: how it is rebuilt from the engine, and how its records and counters are read.
 
-import { assert, MessageReader, MessageWriter, type Steps, unshared } from "../../base/index.ts";
+import { assert, copyIfShared, MessageReader, MessageWriter, type Steps } from "../../base/index.ts";
 import { isBar } from "./barred-ids.ts";
 import { bytesOf, type KeyText, NO_BYTES, textOf } from "./bytes.ts";
 import { DeletionQueue } from "./deletion-queue.ts";
@@ -254,7 +254,7 @@ function requireChecksum(buffer: WriteBuffer): void {
 export function fetch({ buffer, records }: StoreState, version: Version, readAhead?: ReadAhead): StoredKeyValue {
   const cached = records.get(version);
   if (cached !== undefined) return cached;
-  const kv = decodeKeyValue(unshared(recordOf(buffer, version, readAhead)));
+  const kv = decodeKeyValue(copyIfShared(recordOf(buffer, version, readAhead)));
   records.set(version, kv);
   return kv;
 }

@@ -5,7 +5,7 @@
 //
 // An "ordinary" lease is etcd's. A "key lease" is granted by a put with a TTL, and has a deadline and at most one key.
 
-import { assert, finish, type Steps } from "../../base/index.ts";
+import { assert, runAllSteps, type Steps } from "../../base/index.ts";
 import { type Backup, type BackupTime, backupOf, originBucket } from "./backup.ts";
 import type { BucketRows } from "./bolt/writer.ts";
 import { bytesOf, END_OF_KEYS, type KeyText } from "./bytes.ts";
@@ -122,7 +122,7 @@ export class Store {
    * Opens the store in `engine`, or creates a store if the engine is empty. The store must be the engine's only writer.
    * Only `Store.opening` passes `state`; without it, the constructor reads all rows synchronously.
    */
-  constructor(engine: Engine, state = finish(openingState(engine, Number.POSITIVE_INFINITY))) {
+  constructor(engine: Engine, state = runAllSteps(openingState(engine, Number.POSITIVE_INFINITY))) {
     assert(state !== undefined, "opening a store without a memory limit must succeed");
     this.engine = engine;
     this.state = state;
@@ -237,7 +237,7 @@ export class Store {
 
   /** Reads a range synchronously. Use it only for small ranges. */
   range(request: RangeRequest): StoreRangeResult | Refused {
-    return finish(this.ranging(request));
+    return runAllSteps(this.ranging(request));
   }
 
   /** Reads a whole range in steps. */
@@ -272,7 +272,7 @@ export class Store {
 
   /** Applies a command synchronously. A put bypasses `applying`, whose generators would double its cost. */
   apply(command: Command, options: ApplyingOptions = {}): Applied {
-    if (command.type !== "put") return finish(this.applying(command, options));
+    if (command.type !== "put") return runAllSteps(this.applying(command, options));
     const run = this.begin(command, options);
     return this.end(run, withType(command.type, run.txn.put(command.request)));
   }

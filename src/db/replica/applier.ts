@@ -9,7 +9,7 @@
 
 import { assert, type Steps } from "../../base/index.ts";
 import type { Entry, LogIndex, Membership, Term } from "../../raft/index.ts";
-import type { Attributed } from "../auth/index.ts";
+import type { WithPrincipal } from "../auth/index.ts";
 import { type Command, StepBudget } from "../mvcc/index.ts";
 import { IncompatibleError } from "../wal/index.ts";
 import { decodeProposal, timeOfEntry } from "./commands/command-codec.ts";
@@ -211,7 +211,7 @@ export class Applier {
    * Applies a cluster command if its user has permission. For a membership change, the leader has already made the same
    * check (writes/leader-log.ts).
    */
-  private changeCluster(command: ClusterCommand & Attributed): MemberCommandResult {
+  private changeCluster(command: ClusterCommand & WithPrincipal): MemberCommandResult {
     const refused = requiresRoot(command) ? this.context.auth().refusalUnlessRoot(command.by) : undefined;
     if (refused !== undefined) return { refused };
     return this.context.cluster().apply(command);
@@ -264,7 +264,7 @@ function requiresRoot(command: ClusterCommand): boolean {
   return isMembershipCommand(command) || command.type === "member-update" || command.type === "alarm";
 }
 
-function isClusterCommand(command: MemberCommand): command is ClusterCommand & Attributed {
+function isClusterCommand(command: MemberCommand): command is ClusterCommand & WithPrincipal {
   switch (command.type) {
     case "member-add":
     case "member-remove":

@@ -5,7 +5,7 @@
 // persists what Raft produces, applier.ts executes it, and maintenance.ts and background.ts do deferred work. `drive`
 // runs them in order.
 
-import { type Alarm, assert, type ClusterMember, finish, type MemberId, type Steps } from "../../base/index.ts";
+import { type Alarm, assert, type ClusterMember, type MemberId, runAllSteps, type Steps } from "../../base/index.ts";
 import {
   type Entry,
   type LogIndex,
@@ -18,7 +18,7 @@ import {
   type Snapshot,
   type Term,
 } from "../../raft/index.ts";
-import { type AuthState, bucketsOf } from "../auth/index.ts";
+import { type AuthState, authBucketsOf } from "../auth/index.ts";
 import type { Backup, BackupTime, LeaseId, WatchableStore } from "../mvcc/index.ts";
 import type { StorageError, Wal, Work } from "../wal/index.ts";
 import { AppliedState } from "./applied-state.ts";
@@ -97,7 +97,7 @@ export class Replica {
     options: ReplicaOptions,
     storage: ReplicaStorage,
     now: number,
-    opened = finish(recoveringStore(storage)),
+    opened = runAllSteps(recoveringStore(storage)),
   ) {
     const { createNode = (...args) => new RaftNode(...args), logger } = options;
     const config = raftConfigOf(options);
@@ -592,7 +592,7 @@ export class Replica {
    */
   backup(clusterId?: bigint, time?: BackupTime): Backup {
     this.maintenance.commit(this.now, this.appliedIndex);
-    return this.watchable.store.backup(bucketsOf(this.state.auth), clusterId, time);
+    return this.watchable.store.backup(authBucketsOf(this.state.auth), clusterId, time);
   }
 
   /**

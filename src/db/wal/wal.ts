@@ -15,7 +15,7 @@
 //   13 is intact                     12 was synced, and may hold an entry that is committed: member 2 refuses to start
 //   12 is the last, the mark is 12   the same
 //   12 is the last, the mark is 11   12 is a torn write: it is cut off, and member 1 sends its entries again
-import { assert, finish, messageOf, type Steps } from "../../base/index.ts";
+import { assert, messageOf, runAllSteps, type Steps } from "../../base/index.ts";
 import type { Entry, HardState, LogIndex, Snapshot } from "../../raft/index.ts";
 import type { DiskOperation, DiskReader } from "./disk.ts";
 import { StorageError } from "./errors.ts";
@@ -140,7 +140,7 @@ export class Wal {
    * is changed in these cases.
    */
   static open(disk: DiskReader, options: WalOptions): OpenedWal {
-    return finish(Wal.opening(disk, options));
+    return runAllSteps(Wal.opening(disk, options));
   }
 
   /** Like `open`, but yields after each segment, so that the caller can do other work in between. */

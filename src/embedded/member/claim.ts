@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";
-import { inUse, makeDirectory } from "../../db/adapters/files/index.ts";
+import { directoryInUseError, makeDirectory } from "../../db/adapters/files/index.ts";
 import { packageVersion } from "../../platform/package/index.ts";
 import { EXIT_CANNOT_START, type Launch, STOP_MS_MAX } from "../protocol.ts";
 import { AttachedPrograms, dismissIdleMember } from "./attached-programs.ts";
@@ -69,7 +69,7 @@ async function claimDirectory(): Promise<MemberSockets | undefined> {
   if (!shared) dismissIdleMember(dir); // a shared member without applications may still hold the lock
   const sockets = cleanups.use(new MemberSockets(dir, owner.accept));
   if (await sockets.open({ waitMs: shared ? RACE_MS : PREDECESSOR_MS })) return sockets;
-  const reason = `--data-dir ${dir}: ${inUse(path.join(dir, "member")).message}`;
+  const reason = `--data-dir ${dir}: ${directoryInUseError(path.join(dir, "member")).message}`;
   // `type` lets the applications of a shared member retry, and `code` selects the advice in their error message.
   await owner.report({ type: "in-use", code: "in-use", reason });
   return undefined;

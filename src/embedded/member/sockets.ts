@@ -8,7 +8,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { assert } from "../../base/index.ts";
 import { type DirectoryLock, makeDirectory, tryLockDirectory } from "../../db/adapters/files/index.ts";
-import { inheritOwnerNow } from "../../platform/files/index.ts";
+import { inheritOwnerSync } from "../../platform/files/index.ts";
 import {
   newTemporaryPath,
   recordSocketDirectory,
@@ -64,7 +64,7 @@ export class MemberSockets implements Disposable {
       // The run directory is unsuitable for sockets, so use a private temporary directory.
       const directory = newTemporaryPath();
       mkdirSync(directory, { mode: 0o700 });
-      inheritOwnerNow(directory, run);
+      inheritOwnerSync(directory, run);
       return this.#listenIn(directory);
     });
     return true;
@@ -117,7 +117,7 @@ export class MemberSockets implements Disposable {
       const server = createServer(accept).on("error", () => undefined);
       await once(server.listen({ path: socketIn(directory, name) }), "listening");
       this.#servers.push(server);
-      inheritOwnerNow(socketIn(directory, name));
+      inheritOwnerSync(socketIn(directory, name));
     }
     recordSocketDirectory({ run: this.run, directory });
   }

@@ -13,7 +13,7 @@ import { readFile } from "node:fs/promises";
 import path from "node:path";
 import { assert, messageOf } from "../../base/index.ts";
 import { warnOnce } from "../../client/internal/index.ts";
-import { inheritOwnerNow } from "../../platform/files/index.ts";
+import { inheritOwnerSync } from "../../platform/files/index.ts";
 import { nameOf, ownIdentity, type ProcessIdentity } from "./process-identity.ts";
 
 export interface Holder extends ProcessIdentity {
@@ -82,7 +82,7 @@ export class LockLeases {
       appendFileSync(file, `\n${this.#seriesHex}`);
     } finally {
       // Give the file to the directory's owner even if the write has failed, because the file may have been created.
-      inheritOwnerNow(file);
+      inheritOwnerSync(file);
     }
     this.#recorded.set(file, fileIdentityOf(statSync(file, { bigint: true })));
   }

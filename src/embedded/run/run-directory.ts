@@ -16,7 +16,7 @@ import {
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { inheritOwnerNow } from "../../platform/files/index.ts";
+import { inheritOwnerSync } from "../../platform/files/index.ts";
 
 /** "client" serves etcd's API. Only a shared member has "control" (../protocol.ts). */
 export type SocketName = "client" | "control";
@@ -81,7 +81,7 @@ export function recordSocketDirectory({ run, directory }: Record<"run" | "direct
   rmSync(pointer, { force: true });
   if (directory === run) return;
   writeFileSync(pointer, `${inodeOf(run)}\n${directory}\n`);
-  inheritOwnerNow(pointer);
+  inheritOwnerSync(pointer);
 }
 
 export function socketIn(directory: string, name: SocketName): string {

@@ -21,7 +21,7 @@ export interface EventFilter {
 /** How to treat an event. "heartbeat" means that the event matches the filter, but is counted instead of printed. */
 export type FilterDecision = "print" | "heartbeat" | "hide";
 
-interface Sent {
+interface SentMessage {
   readonly send: SendEvent;
   /** Whether the message is a heartbeat or a heartbeat response. */
   readonly isQuiet: boolean;
@@ -31,7 +31,7 @@ interface Sent {
 export class EventSelector {
   readonly #filter: EventFilter;
   /** Messages in flight. Their deliver and drop events don't repeat the term or the body. */
-  readonly #sends = new Map<number, Sent>();
+  readonly #sends = new Map<number, SentMessage>();
   readonly #heartbeats = new Heartbeats();
   /** The operations on the selected keys. */
   readonly #operations = new Set<number>();
@@ -43,16 +43,16 @@ export class EventSelector {
   }
 
   /** Applies the filter to the next event. `state` is the state of the run after that event. */
-  judge(event: TraceEvent, state: RunState): FilterDecision {
-    const sent = this.#sendOf(event);
+  decide(event: TraceEvent, state: RunState): FilterDecision {
+    const sent = this.#trackMessage(event);
     const { fromMs = 0, toMs = Number.POSITIVE_INFINITY } = this.#filter;
     // Keys must be tracked from the start of the trace, so this precedes the time filter.
-    const passes = this.#passesKeys(event, sent) && this.#passesRest(event, { sent, state });
+    const passes = this.#passesKeys(event, sent) && this.#passesOtherFilters(event, { sent, state });
     if (!passes || event.at < fromMs || event.at > toMs) return "hide";
-    return this.#volume(event, sent);
+    return this.#applyVerbosity(event, sent);
   }
 
-  #sendOf(event: TraceEvent): Sent | undefined {
+  #trackMessage(event: TraceEvent): SentMessage | undefined {
     if (event.type === "send") {
       const sent = { send: event, isQuiet: this.#heartbeats.isQuiet(event) };
       this.#sends.set(event.id, sent);
@@ -64,9 +64,9 @@ export class EventSelector {
     return sent;
   }
 
-  #passesRest(
+  #passesOtherFilters(
     event: TraceEvent,
-    { sent, state }: { readonly sent: Sent | undefined; readonly state: RunState },
+    { sent, state }: { readonly sent: SentMessage | undefined; readonly state: RunState },
   ): boolean {
     const { nodes, types, messages, terms } = this.#filter;
     const message = "message" in event ? event.message : undefined;
@@ -80,7 +80,7 @@ export class EventSelector {
     return term !== undefined && term >= terms.from && term <= terms.to;
   }
 
-  #passesKeys(event: TraceEvent, sent: Sent | undefined): boolean {
+  #passesKeys(event: TraceEvent, sent: SentMessage | undefined): boolean {
     const { keys } = this.#filter;
     if (keys === undefined) return true;
     switch (event.type) {
@@ -121,7 +121,7 @@ export class EventSelector {
     return typeof request === "string" && this.#requests.has(request);
   }
 
-  #volume(event: TraceEvent, sent: Sent | undefined): FilterDecision {
+  #applyVerbosity(event: TraceEvent, sent: SentMessage | undefined): FilterDecision {
     const { all, types = [], messages = [] } = this.#filter;
     if (all || event.type === "run") return "print";
     if (sent?.isQuiet === true) return messages.includes(sent.send.message) ? "print" : "heartbeat";
@@ -139,7 +139,7 @@ function isAbout(event: TraceEvent, nodes: readonly string[]): boolean {
 /** Returns the term of an event's message, or else the current term of its sender or replica. */
 function termOf(
   event: TraceEvent,
-  { sent, state }: { readonly sent: Sent | undefined; readonly state: RunState },
+  { sent, state }: { readonly sent: SentMessage | undefined; readonly state: RunState },
 ): number | undefined {
   if (sent !== undefined) return classifyMessage(sent.send).term ?? state.termOf(sent.send.from);
   if ("replica" in event && event.replica !== undefined && event.type !== "client-return") {

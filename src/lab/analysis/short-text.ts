@@ -109,11 +109,11 @@ export function operationText({
 /** The end of an operation: "c1 put x ok, 3.2 ms". */
 export function returnText(
   { client, outcome, value, detail, at }: ClientReturnEvent,
-  begun: { readonly name: string; readonly key: string; readonly invokedAt: number } | undefined,
+  invocation: { readonly name: string; readonly key: string; readonly invokedAt: number } | undefined,
 ): string {
-  const what = begun === undefined ? "" : ` ${operationText({ name: begun.name, key: begun.key })}`;
+  const what = invocation === undefined ? "" : ` ${operationText({ name: invocation.name, key: invocation.key })}`;
   const read = value === undefined ? "" : ` ${valueText(value)}`;
-  const took = begun === undefined ? "" : `, ${(at - begun.invokedAt).toFixed(1)} ms`;
+  const took = invocation === undefined ? "" : `, ${(at - invocation.invokedAt).toFixed(1)} ms`;
   return `${client}${what} ${outcome}${read}${took}${detail === undefined ? "" : `: ${detail}`}`;
 }
 

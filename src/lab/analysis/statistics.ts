@@ -60,7 +60,7 @@ export interface TraceStatistics {
   readonly violations: readonly { readonly atMs: number; readonly rule: string; readonly detail: string }[];
 }
 
-interface Operations {
+interface OperationCounts {
   ok: number;
   fail: number;
   unknown: number;
@@ -76,7 +76,7 @@ export class StatisticsCounter {
   readonly #messageTypes = new Map<string, MessageCounts>();
   readonly #links = new Map<string, MessageCounts>();
   readonly #drops = new Map<string, number>();
-  readonly #operations = new Map<string, Operations>();
+  readonly #operations = new Map<string, OperationCounts>();
   readonly #leaderPeriods: LeaderPeriod[] = [];
   readonly #violations: TraceStatistics["violations"][number][] = [];
   readonly #messages = { sent: 0, delivered: 0, dropped: 0, heartbeats: 0, bytes: 0 };
@@ -92,7 +92,7 @@ export class StatisticsCounter {
     this.#at = event.at;
     this.#events = number;
     increase(this.#types, event.type);
-    const begun = event.type === "client-return" ? this.#state.openOperation(event.operation) : undefined;
+    const invocation = event.type === "client-return" ? this.#state.openOperation(event.operation) : undefined;
     this.#state.apply(event);
     switch (event.type) {
       case "run":
@@ -109,9 +109,10 @@ export class StatisticsCounter {
         this.#operationsOf(event.name).begun += 1;
         return;
       case "client-return": {
-        const operations = this.#operationsOf(begun?.name ?? "?");
+        const operations = this.#operationsOf(invocation?.name ?? "?");
         operations[event.outcome] += 1;
-        if (begun !== undefined && event.outcome === "ok") operations.latencies.push(event.at - begun.invokedAt);
+        if (invocation !== undefined && event.outcome === "ok")
+          operations.latencies.push(event.at - invocation.invokedAt);
         return;
       }
       case "violation":
@@ -171,20 +172,20 @@ export class StatisticsCounter {
     // A paused leader still considers itself the leader.
     if (this.#state.roleOf(replica) === "paused") return;
     const current = this.#leaderPeriods.findLast((period) => period.replica === replica && period.toMs === undefined);
-    const leads = this.#state.roleOf(replica) === "leader";
+    const isLeader = this.#state.roleOf(replica) === "leader";
     const term = this.#state.termOf(replica);
-    if (current !== undefined && (!leads || current.term !== term)) current.toMs = this.#at;
-    if (leads && (current === undefined || current.toMs !== undefined)) {
+    if (current !== undefined && (!isLeader || current.term !== term)) current.toMs = this.#at;
+    if (isLeader && (current === undefined || current.toMs !== undefined)) {
       this.#leaderPeriods.push({ replica, term, fromMs: this.#at, toMs: undefined });
     }
   }
 
-  #operationsOf(name: string): Operations {
+  #operationsOf(name: string): OperationCounts {
     const known = this.#operations.get(name);
     if (known !== undefined) return known;
-    const made: Operations = { ok: 0, fail: 0, unknown: 0, begun: 0, latencies: [] };
-    this.#operations.set(name, made);
-    return made;
+    const counts: OperationCounts = { ok: 0, fail: 0, unknown: 0, begun: 0, latencies: [] };
+    this.#operations.set(name, counts);
+    return counts;
   }
 }
 
@@ -192,9 +193,12 @@ function summarizeRun({ type: _type, at: _at, config: _config, ...run }: RunEven
   return run;
 }
 
-function summarizeOperations({ ok, fail, unknown, begun, latencies }: Operations): OperationStatistics {
-  const at = (share: number): number => round(quantile(latencies, share) ?? 0);
-  const latencyMs = latencies.length === 0 ? undefined : { median: at(0.5), p95: at(0.95), p99: at(0.99), max: at(1) };
+function summarizeOperations({ ok, fail, unknown, begun, latencies }: OperationCounts): OperationStatistics {
+  const latencyAt = (share: number): number => round(quantile(latencies, share) ?? 0);
+  const latencyMs =
+    latencies.length === 0
+      ? undefined
+      : { median: latencyAt(0.5), p95: latencyAt(0.95), p99: latencyAt(0.99), max: latencyAt(1) };
   return { ok, fail, unknown, open: Math.max(0, begun - ok - fail - unknown), latencyMs };
 }
 
@@ -209,9 +213,9 @@ function increase(counts: Map<string, number>, name: string): void {
 function countsOf(counts: Map<string, MessageCounts>, name: string): MessageCounts {
   const known = counts.get(name);
   if (known !== undefined) return known;
-  const made = { sent: 0, delivered: 0, dropped: 0 };
-  counts.set(name, made);
-  return made;
+  const created = { sent: 0, delivered: 0, dropped: 0 };
+  counts.set(name, created);
+  return created;
 }
 
 function sorted<Value>(counts: ReadonlyMap<string, Value>): Readonly<Record<string, Value>> {

@@ -90,7 +90,7 @@ export class Campaign {
     this.#earlierVirtualMs = virtualMs;
     this.#earlierMs = earlier?.wallMs ?? 0;
     this.#done = new SeedSet(earlier?.done.ranges);
-    for (const task of earlier?.partlyDone ?? []) this.#noteDone(task);
+    for (const task of earlier?.partlyDone ?? []) this.#markDone(task);
     this.#total = this.#remainingRuns();
     const counters = COUNTERS[job.kind] ?? [];
     this.#tally = new Tally({ counters, ...(earlier && { earlier: earlier.totals }) });
@@ -133,12 +133,12 @@ export class Campaign {
   /** Returns the number of remaining runs, or undefined if the seed range is practically endless. */
   #remainingRuns(): number | undefined {
     const { seeds, earlier } = this.#options;
-    const asked = seeds.to - seeds.from + 1;
-    if (asked > ENDLESS_SEEDS) return undefined;
-    return (asked - this.#done.countIn(seeds)) * this.#configs - (earlier?.partlyDone.length ?? 0);
+    const seedCount = seeds.to - seeds.from + 1;
+    if (seedCount > ENDLESS_SEEDS) return undefined;
+    return (seedCount - this.#done.countIn(seeds)) * this.#configCount - (earlier?.partlyDone.length ?? 0);
   }
 
-  get #configs(): number {
+  get #configCount(): number {
     const { job } = this.#options;
     return job.kind === "course" ? job.configs.length : 1;
   }
@@ -148,7 +148,7 @@ export class Campaign {
     for (let seed = seeds.from; seed <= seeds.to; seed++) {
       if (this.#done.has(seed)) continue;
       const finished = this.#partlyDone.get(String(seed)) ?? [];
-      for (let config = 0; config < this.#configs; config++) {
+      for (let config = 0; config < this.#configCount; config++) {
         if (this.#elapsedMs() >= limitMs) return;
         if (!finished.includes(config)) yield { seed: String(seed), config };
       }
@@ -159,7 +159,7 @@ export class Campaign {
     const { job, onFailure, stopOnFailure, checkpoint } = this.#options;
     const config = job.kind === "course" ? job.configs[task.config]?.path : undefined;
     const failed = this.#tally.add(task, { report, busyMs, ...(config !== undefined && { config }) });
-    this.#noteDone(task);
+    this.#markDone(task);
     if (failed !== undefined) {
       onFailure(failed);
       if (stopOnFailure) this.interrupt();
@@ -169,9 +169,9 @@ export class Campaign {
     checkpoint?.({ ...this.#state(), isInterrupted: true });
   }
 
-  #noteDone({ seed, config }: Task): void {
+  #markDone({ seed, config }: Task): void {
     const finished = [...(this.#partlyDone.get(seed) ?? []), config];
-    if (finished.length < this.#configs) {
+    if (finished.length < this.#configCount) {
       this.#partlyDone.set(seed, finished);
     } else {
       this.#partlyDone.delete(seed);

@@ -68,16 +68,16 @@ function measureDistribution(measure: Measure, runs: readonly RunSample[]): read
   const values = measured.map(({ value }) => value);
   const max = quantile(values, 1);
   if (max === undefined) return [];
-  const at = (share: number) => quantile(values, share) ?? max;
+  const quantileAt = (share: number) => quantile(values, share) ?? max;
   const tiers = tierCounts(measure, runs);
   return [
     {
       measure,
       count: values.length,
-      min: at(0),
-      p10: at(0.1),
-      median: at(0.5),
-      p90: at(0.9),
+      min: quantileAt(0),
+      p10: quantileAt(0.1),
+      median: quantileAt(0.5),
+      p90: quantileAt(0.9),
       max,
       worstSeed: measured.find(({ value }) => value === max)?.seed ?? "",
       ...(tiers && { tiers }),

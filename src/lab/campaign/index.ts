@@ -16,13 +16,13 @@ export {
 export { mergeReports } from "./merge.ts";
 export {
   asCampaignReport,
+  buildCampaignReport,
   CAMPAIGN_FORMAT,
   type CampaignReport,
   type ReportedJob,
-  readEarlier,
+  readReportToResume,
   reportedJob,
-  reportOf,
-  stateOf,
+  resumeStateOf,
 } from "./report.ts";
 export { compareExecutions, prepareJob, type SimulateSystem, type SystemTable } from "./run-task.ts";
 export type { Measure, RunSample } from "./sample.ts";

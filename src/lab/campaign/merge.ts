@@ -1,13 +1,7 @@
 // Merges the reports of shards, or of campaigns over adjacent seed ranges, into one report.
 import { assert } from "../../base/index.ts";
-import {
-  type Provenance,
-  type ReportFile,
-  requireEveryShard,
-  requireSameOrigin,
-  unmergeable,
-} from "../shards/index.ts";
-import { type CampaignReport, originOf, reportOf } from "./report.ts";
+import { mergeError, type Provenance, type ReportFile, requireEveryShard, requireSameOrigin } from "../shards/index.ts";
+import { buildCampaignReport, type CampaignReport, originOf } from "./report.ts";
 import { formatSeedRange, SeedSet, seedsOfShard } from "./seed-ranges.ts";
 import { addTotals } from "./tally.ts";
 
@@ -20,13 +14,14 @@ type Reports = readonly ReportFile<CampaignReport>[];
 export function mergeReports(parts: Reports): CampaignReport {
   requireSameOrigin(parts.map(({ file, report }) => ({ file, ...originOf(report) })));
   requireEveryShard(parts.flatMap(progressOfShard));
-  const cut = parts.find(({ report }) => report.interrupted);
-  if (cut !== undefined) throw unmergeable(`unfinished: ${cut.file} was interrupted; run it again with --resume`);
+  const interrupted = parts.find(({ report }) => report.interrupted);
+  if (interrupted !== undefined)
+    throw mergeError(`unfinished: ${interrupted.file} was interrupted; run it again with --resume`);
   const whole = addReports(parts);
   const [before, after] = whole.seeds;
   if (before === undefined || after === undefined) return whole;
   const missing = formatSeedRange({ from: before.to + 1, to: after.from - 1 });
-  throw unmergeable(`gap: seeds ${missing} are missing; include their report`);
+  throw mergeError(`gap: seeds ${missing} are missing; include their report`);
 }
 
 /**
@@ -46,9 +41,9 @@ function addReports(parts: Reports): CampaignReport {
     isInterrupted: false,
     samples: parts.flatMap(requireSamples),
   };
-  return reportOf(sum, {
+  return buildCampaignReport(sum, {
     command: first.command,
-    provenance: reports.map(({ provenance }) => provenance).reduce(addMachines),
+    provenance: reports.map(({ provenance }) => provenance).reduce(mergeProvenance),
     job: first.job,
     startedAt: reports.map(({ startedAt }) => startedAt).sort()[0] ?? first.startedAt,
   });
@@ -60,9 +55,9 @@ function progressOfShard({ file, report: { shard, seeds, job, totals } }: Report
   const runsPerSeed = job.configs?.length ?? 1;
   const done = new SeedSet(seeds);
   if (done.countIn(share) !== done.size)
-    throw unmergeable(`overlap: ${file} has seeds of another shard: ${done}; run it again, without --resume`);
+    throw mergeError(`overlap: ${file} has seeds of another shard: ${done}; run it again, without --resume`);
   if (totals.runs !== done.size * runsPerSeed + (shard.partlyDone?.length ?? 0))
-    throw unmergeable(`${file} is damaged: its ${totals.runs} runs don't match its seeds`);
+    throw mergeError(`${file} is damaged: its ${totals.runs} runs don't match its seeds`);
   return { file, shard, runs: totals.runs, runsDue: (share.to - share.from + 1) * runsPerSeed };
 }
 
@@ -73,7 +68,7 @@ function disjointUnionOfSeeds(parts: Reports): SeedSet {
     const before = ranges[at - 1];
     if (before === undefined || before.to < from) continue;
     const shared = formatSeedRange({ from, to: Math.min(to, before.to) });
-    throw unmergeable(`overlap: ${before.file} and ${file} both have seeds ${shared}; include each seed once`);
+    throw mergeError(`overlap: ${before.file} and ${file} both have seeds ${shared}; include each seed once`);
   }
   return new SeedSet(ranges);
 }
@@ -82,10 +77,10 @@ function disjointUnionOfSeeds(parts: Reports): SeedSet {
 function requireSamples({ file, report: { job, shard } }: Reports[number]) {
   if (job.kind !== "course") return [];
   if (shard?.samples !== undefined) return shard.samples;
-  throw unmergeable(`${file} lacks the per-run results that merging needs; run the seeds again with --shard`);
+  throw mergeError(`${file} lacks the per-run results that merging needs; run the seeds again with --shard`);
 }
 
-function addMachines(one: Provenance, other: Provenance): Provenance {
+function mergeProvenance(one: Provenance, other: Provenance): Provenance {
   const platforms = new Set([one, other].flatMap(({ platform }) => platform.split(", ")));
   return { ...one, platform: [...platforms].sort().join(", "), cores: Math.max(one.cores, other.cores) };
 }

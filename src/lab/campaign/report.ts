@@ -83,7 +83,7 @@ export interface CampaignRates {
 }
 
 /** Makes the report of a campaign. */
-export function reportOf(
+export function buildCampaignReport(
   state: CampaignState,
   { shard, ...origin }: Pick<CampaignReport, "command" | "provenance" | "startedAt" | "job" | "shard">,
 ): CampaignReport {
@@ -107,13 +107,13 @@ export function reportOf(
 
 /** The rates of a campaign that took `wallMs`. */
 function ratesOf({ virtualMs, busyMs, events, runs }: Totals, wallMs: number): CampaignRates {
-  const per = (amount: number, of: number) => (of === 0 ? 0 : amount / of);
+  const ratio = (amount: number, divisor: number) => (divisor === 0 ? 0 : amount / divisor);
   return {
     virtualHours: virtualMs / 3_600_000,
-    timesRealTime: per(virtualMs, wallMs),
-    timesRealTimePerCore: per(virtualMs, busyMs),
-    eventsPerSecond: per(events, wallMs / 1000),
-    runsPerSecond: per(runs, wallMs / 1000),
+    timesRealTime: ratio(virtualMs, wallMs),
+    timesRealTimePerCore: ratio(virtualMs, busyMs),
+    eventsPerSecond: ratio(events, wallMs / 1000),
+    runsPerSecond: ratio(runs, wallMs / 1000),
   };
 }
 
@@ -146,7 +146,7 @@ export function originOf({ provenance, job, shard }: Pick<CampaignReport, "prove
  * Reads the report to resume from; undefined if there is none yet. Throws ReportError if its code, settings or shard
  * differ.
  */
-export function readEarlier(
+export function readReportToResume(
   file: string,
   wanted: Pick<CampaignReport, "job" | "provenance" | "shard">,
 ): CampaignReport | undefined {
@@ -159,7 +159,7 @@ export function readEarlier(
 }
 
 /** The state to resume an earlier report from. */
-export function stateOf({ totals, seeds, wallMs, shard }: CampaignReport): CampaignState {
+export function resumeStateOf({ totals, seeds, wallMs, shard }: CampaignReport): CampaignState {
   const { samples = [], partlyDone = [] } = shard ?? {};
   return { totals, done: new SeedSet(seeds), partlyDone, wallMs, isInterrupted: true, samples };
 }

@@ -1,5 +1,5 @@
 // Sets of seeds, stored as ranges.
-import { type Shard, shareOf } from "../shards/index.ts";
+import { type Shard, shardRange } from "../shards/index.ts";
 
 /** Seeds `from` .. `to`, both included. */
 export interface SeedRange {
@@ -17,7 +17,7 @@ export function formatSeedRange({ from, to }: SeedRange): string {
 
 /** Returns a shard's part of the seed range. An empty part has `to` equal to `from - 1`. */
 export function seedsOfShard({ from, to }: SeedRange, shard: Shard): SeedRange {
-  const { start, end } = shareOf(shard, to - from + 1);
+  const { start, end } = shardRange(shard, to - from + 1);
   return { from: from + start, to: from + end - 1 };
 }
 

@@ -119,9 +119,9 @@ export function addTotals(one: Totals, other: Totals): Totals {
       names.map((name) => [name, (ownValue(one.coverage, name) ?? 0) + (ownValue(other.coverage, name) ?? 0)]),
     ),
     virtualMs: one.virtualMs + other.virtualMs,
-    ...least("leastSafetyMs", one, other),
-    ...least("leastOperations", one, other),
-    ...least("leastAnswered", one, other),
+    ...minimumField("leastSafetyMs", one, other),
+    ...minimumField("leastOperations", one, other),
+    ...minimumField("leastAnswered", one, other),
     events: one.events + other.events,
     operations: one.operations + other.operations,
     ...sumOfAnswers(one, other),
@@ -142,7 +142,7 @@ function sumOfAnswers(...parts: readonly Pick<Totals, "answered">[]): Partial<To
   return counts.length === 0 ? {} : { answered: counts.reduce((sum, answered) => sum + answered) };
 }
 
-function least(
+function minimumField(
   name: "leastSafetyMs" | "leastOperations" | "leastAnswered",
   one: Totals,
   other: Totals,

@@ -35,9 +35,9 @@ export class WorkerPool {
   readonly #options: PoolOptions;
   readonly #workers = new Set<Worker>();
   /** The queued tasks of workers that died. */
-  readonly #returned: Task[] = [];
+  readonly #requeuedTasks: Task[] = [];
   #isStopped = false;
-  #problem: Error | undefined;
+  #error: Error | undefined;
 
   constructor(options: PoolOptions) {
     this.#options = options;
@@ -50,15 +50,15 @@ export class WorkerPool {
   async run(): Promise<void> {
     const { jobs, taskLimitMs } = this.#options;
     const ended = new Promise<void>((resolve, reject) => {
-      this.#onEnd = () => (this.#problem === undefined ? resolve() : reject(this.#problem));
+      this.#onEnd = () => (this.#error === undefined ? resolve() : reject(this.#error));
     });
     const tickMs = Math.min(1_000, taskLimitMs / 4);
-    const watch = setInterval(() => this.#killHungWorkers(tickMs), tickMs);
+    const watchdog = setInterval(() => this.#killHungWorkers(tickMs), tickMs);
     try {
       for (let number = 0; number < jobs && !this.#isStopped; number++) this.#start();
       if (this.#workers.size > 0) await ended;
     } finally {
-      clearInterval(watch);
+      clearInterval(watchdog);
     }
   }
 
@@ -75,7 +75,7 @@ export class WorkerPool {
     if (first === undefined) return;
     const { program, job } = this.#options;
     const worker = new Worker(program, {
-      onResponse: (response) => this.#guard(() => this.#onResponse(worker, response)),
+      onResponse: (response) => this.#stopOnError(() => this.#onResponse(worker, response)),
       onExit: (exitReason) => this.#onWorkerExit(worker, exitReason),
     });
     this.#workers.add(worker);
@@ -85,18 +85,18 @@ export class WorkerPool {
 
   #nextTask(): Task | undefined {
     if (this.#isStopped) return undefined;
-    const returned = this.#returned.shift();
+    const returned = this.#requeuedTasks.shift();
     if (returned !== undefined) return returned;
     const next = this.#options.tasks.next();
     return next.done === true ? undefined : next.value;
   }
 
   /** An exception from `onReport` or the task iterator stops the pool, and `run` rethrows it. */
-  #guard(react: () => void): void {
+  #stopOnError(action: () => void): void {
     try {
-      react();
+      action();
     } catch (error) {
-      this.#problem ??= asError(error);
+      this.#error ??= asError(error);
       this.stop();
     }
   }
@@ -109,21 +109,21 @@ export class WorkerPool {
       const task = worker.tasks.shift();
       if (task !== undefined && !this.#isStopped) this.#options.onReport(task, response.report, response.busyMs);
     }
-    this.#feed(worker);
+    this.#assignTasks(worker);
   }
 
-  #feed(worker: Worker): void {
+  #assignTasks(worker: Worker): void {
     while (worker.tasks.length < TASKS_PER_WORKER) {
       const task = this.#nextTask();
       if (task === undefined) break;
       worker.assign(task);
     }
-    if (worker.tasks.length === 0) worker.dismiss();
+    if (worker.tasks.length === 0) worker.disconnect();
   }
 
   #onWorkerExit(worker: Worker, exitReason: string): void {
     this.#workers.delete(worker);
-    if (!this.#isStopped) this.#guard(() => this.#replace(worker, exitReason));
+    if (!this.#isStopped) this.#stopOnError(() => this.#replace(worker, exitReason));
     if (this.#workers.size === 0) this.#onEnd();
   }
 
@@ -132,13 +132,13 @@ export class WorkerPool {
     if (lost === undefined) return;
     if (!worker.isReady) throw new Error(`a worker process cannot start: ${exitReason}\n${worker.stderr}`);
     this.#reportLostTask(lost, worker, exitReason);
-    this.#returned.push(...waiting);
+    this.#requeuedTasks.push(...waiting);
     this.#start();
   }
 
   #reportLostTask(task: Task, worker: Worker, exitReason: string): void {
     const { taskLimitMs, onReport } = this.#options;
-    const last = worker.stderr.trim();
+    const stderrTail = worker.stderr.trim();
     const failure = worker.isHung
       ? {
           oracle: "hung",
@@ -148,7 +148,7 @@ export class WorkerPool {
       : {
           oracle: "died",
           rule: "a run ends" satisfies RunRule,
-          detail: `the worker exited: ${exitReason}${last === "" ? "" : `\n${last}`}`,
+          detail: `the worker exited: ${exitReason}${stderrTail === "" ? "" : `\n${stderrTail}`}`,
         };
     onReport(task, failedReport(failure), worker.silentMs);
   }
@@ -207,7 +207,7 @@ class Worker {
     this.#child.send(request, () => {});
   }
 
-  dismiss(): void {
+  disconnect(): void {
     if (this.#child.connected) this.#child.disconnect();
   }
 

@@ -2,7 +2,7 @@
 // looks for a legal order (a linearization) of each part. It first tries the order given by revisions or suggested by
 // the caller or the model, and otherwise searches. Violations are explained in words.
 
-import { provesClaim } from "./claimed-order.ts";
+import { verifyClaimedOrder } from "./claimed-order.ts";
 import { type Operation, requireKnownFields, requireTimes } from "./history.ts";
 import type { Machine, Model, Part, PlaceOf } from "./model.ts";
 import { checkRevisions, type RevisionResult } from "./revisions.ts";
@@ -92,15 +92,15 @@ export function checkHistory<Input, Output>(request: CheckRequest<Input, Output>
     if (!withOrders) return;
     orders.push({ part: part.name, order: order.map((placed) => orderedOperation(part, machine, placed)) });
   };
-  const revised = checkRevisions(parts, (operations) => model.compile(operations));
-  let { steps } = revised;
-  for (const { part, machine, order } of revised.legal) keepOrder(part, machine, order);
-  violations.push(...revised.violations.map((found) => revisionViolation(model, found)));
-  for (const part of revised.undecided) {
+  const byRevision = checkRevisions(parts, (operations) => model.compile(operations));
+  let { steps } = byRevision;
+  for (const { part, machine, order } of byRevision.legal) keepOrder(part, machine, order);
+  violations.push(...byRevision.violations.map((found) => revisionViolation(model, found)));
+  for (const part of byRevision.undecided) {
     const machine = model.compile(part.operations);
     const placeOf = request.placeOf ?? model.suggest?.(part.operations);
     if (placeOf !== undefined) {
-      const claim = provesClaim(part.operations, { machine, placeOf });
+      const claim = verifyClaimedOrder(part.operations, { machine, placeOf });
       steps += claim.steps;
       if (claim.proven !== undefined) {
         keepOrder(part, machine, claim.proven);
@@ -181,11 +181,11 @@ const EXPLAINED_OPERATIONS = 8;
 function explain<Input, Output>(
   model: Model<Input, Output>,
   { part, initialState, prefix, blocked, reason }: Omit<Violation<Input, Output>, "explanation">,
-  how: string,
+  orderSource: string,
 ): string {
   return [
-    `${part === "" ? "" : `${part}: `}not linearizable: ${describeIn(model, blocked)} cannot be placed`,
-    ...explainPrefix(model, prefix, initialState, how),
+    `${part === "" ? "" : `${part}: `}not linearizable: ${describeWithTimes(model, blocked)} cannot be placed`,
+    ...explainPrefix(model, prefix, initialState, orderSource),
     reason,
   ].join("\n");
 }
@@ -194,18 +194,18 @@ function explainPrefix<Input, Output>(
   model: Model<Input, Output>,
   prefix: readonly OrderedOperation<Input, Output>[],
   initialState: string,
-  how: string,
+  orderSource: string,
 ): readonly string[] {
   const shown = prefix.slice(-EXPLAINED_OPERATIONS);
   const earlier = prefix.length - shown.length;
   return [
-    `the longest legal order ${how} before it has ${prefix.length} ${prefix.length === 1 ? "operation" : "operations"}, from ${initialState}:`,
+    `the longest legal order ${orderSource} before it has ${prefix.length} ${prefix.length === 1 ? "operation" : "operations"}, from ${initialState}:`,
     ...(earlier === 0 ? [] : [`  ... ${earlier} earlier operations ...`]),
-    ...shown.map(({ operation, state }) => `  ${describeIn(model, operation)}, then the value is ${state}`),
+    ...shown.map(({ operation, state }) => `  ${describeWithTimes(model, operation)}, then the value is ${state}`),
   ];
 }
 
-function describeIn<Input, Output>(model: Model<Input, Output>, operation: Operation<Input, Output>): string {
+function describeWithTimes<Input, Output>(model: Model<Input, Output>, operation: Operation<Input, Output>): string {
   return `${model.describe(operation)} by ${operation.process} (${timesOf(operation)})`;
 }
 

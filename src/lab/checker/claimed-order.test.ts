@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { checkHistory } from "./check.ts";
-import { provesClaim } from "./claimed-order.ts";
+import { verifyClaimedOrder } from "./claimed-order.ts";
 import type { Operation } from "./history.ts";
 import { type RegisterInput, type RegisterOutput, registerModel } from "./models/register.ts";
 
@@ -23,18 +23,18 @@ const read = (value: number, ...times: [number, number]) => operation({ kind: "r
 
 function proven(history: readonly RegisterOperation[], places: readonly (number | undefined)[]): boolean {
   const placeOf = (each: RegisterOperation) => places[history.indexOf(each)];
-  return provesClaim(history, { machine: model.compile(history), placeOf }).proven !== undefined;
+  return verifyClaimedOrder(history, { machine: model.compile(history), placeOf }).proven !== undefined;
 }
 
-test("provesClaim accepts a legal real-time order, and sorts reads after the write at the same position", () => {
+test("verifyClaimedOrder accepts a legal real-time order, and sorts reads after the write at the same position", () => {
   assert.equal(proven([write(1, 0, 9), write(2, 1, 8), read(1, 2, 3), read(2, 10, 11)], [1, 2, 1, 2]), true);
 });
 
-test("provesClaim rejects an order in which a read returns the wrong value", () => {
+test("verifyClaimedOrder rejects an order in which a read returns the wrong value", () => {
   assert.equal(proven([write(1, 0, 1), write(2, 2, 3), read(1, 4, 5)], [1, 2, 2]), false);
 });
 
-test("provesClaim rejects an order that violates real time", () => {
+test("verifyClaimedOrder rejects an order that violates real time", () => {
   assert.equal(proven([write(1, 0, 1), write(2, 2, 3), read(1, 4, 5)], [2, 1, 2]), false);
   assert.equal(proven([write(1, 0, 1), write(2, 2, 3), read(1, 4, 5)], [1, 2, 1]), false);
 });

@@ -5,9 +5,9 @@ import type { Operation } from "./history.ts";
 import { ILLEGAL, type Machine, type PlaceOf } from "./model.ts";
 import type { PlacedOperation } from "./search/search.ts";
 
-interface Placed {
+interface ClaimedOperation {
   readonly index: number;
-  readonly place: number;
+  readonly position: number;
   readonly isRead: boolean;
   readonly invokedAt: number;
   readonly returnedAt: number;
@@ -17,21 +17,21 @@ interface Placed {
  * Returns the claimed order if the model allows it and it respects real time. `steps` counts the calls of the machine's
  * step function.
  */
-export function provesClaim<Input, Output>(
+export function verifyClaimedOrder<Input, Output>(
   operations: readonly Operation<Input, Output>[],
   { machine, placeOf }: { readonly machine: Machine; readonly placeOf: PlaceOf<Input, Output> },
 ): { readonly proven: readonly PlacedOperation[] | undefined; readonly steps: number } {
-  const order: Placed[] = [];
+  const order: ClaimedOperation[] = [];
   for (const [index, operation] of operations.entries()) {
     const { invokedAt, returned } = operation;
-    const place = placeOf(operation);
-    if (place !== undefined) {
-      order.push({ index, place, isRead: machine.isRead(index), invokedAt, returnedAt: returned?.at ?? Infinity });
+    const position = placeOf(operation);
+    if (position !== undefined) {
+      order.push({ index, position, isRead: machine.isRead(index), invokedAt, returnedAt: returned?.at ?? Infinity });
     } else if (returned !== undefined) {
       return { proven: undefined, steps: 0 };
     }
   }
-  order.sort((a, b) => a.place - b.place || Number(a.isRead) - Number(b.isRead) || a.invokedAt - b.invokedAt);
+  order.sort((a, b) => a.position - b.position || Number(a.isRead) - Number(b.isRead) || a.invokedAt - b.invokedAt);
   const proven: PlacedOperation[] = [];
   let state = machine.initialState;
   let latestCall = Number.NEGATIVE_INFINITY;

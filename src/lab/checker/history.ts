@@ -59,7 +59,7 @@ export function timelineOf(history: readonly Operation<unknown, unknown>[]): Tim
 
 /** Throws RangeError naming the operation when a time is not a number or a return precedes its call. */
 export function requireTimes(history: readonly Operation<unknown, unknown>[]): void {
-  history.forEach(requireTimesOf);
+  history.forEach(requireOperationTimes);
 }
 
 /**
@@ -102,7 +102,7 @@ function orderedEvents(history: readonly Operation<unknown, unknown>[]): Int32Ar
   });
 }
 
-function requireTimesOf({ invokedAt, returned }: Operation<unknown, unknown>, index: number): void {
+function requireOperationTimes({ invokedAt, returned }: Operation<unknown, unknown>, index: number): void {
   if (!Number.isFinite(invokedAt)) throw new RangeError(`operation ${index}: invokedAt is ${invokedAt}`);
   if (returned !== undefined && !(returned.at >= invokedAt && returned.at < Infinity)) {
     throw new RangeError(`operation ${index}: returned at ${returned.at}, called at ${invokedAt}`);

@@ -178,18 +178,18 @@ class InterpretedMachine<State, Input, Output> implements Machine {
   readonly #specification: Specification<State, Input, Output>;
   readonly #operations: readonly Operation<Input, Output>[];
   readonly #states: State[] = [];
-  readonly #numbersByHash = new Map<number, number[]>();
+  readonly #idsByHash = new Map<number, number[]>();
 
   constructor(specification: Specification<State, Input, Output>, operations: readonly Operation<Input, Output>[]) {
     this.#specification = specification;
     this.#operations = operations;
-    this.initialState = this.#numberOf(specification.initialState);
+    this.initialState = this.#internState(specification.initialState);
   }
 
   step(state: number, operation: number): number {
     const { input, returned } = this.#operation(operation);
     const after = this.#specification.step(this.#state(state), input, returned);
-    return after === undefined ? ILLEGAL : this.#numberOf(after);
+    return after === undefined ? ILLEGAL : this.#internState(after);
   }
 
   isRead(operation: number): boolean {
@@ -215,17 +215,17 @@ class InterpretedMachine<State, Input, Output> implements Machine {
   }
 
   #state(number: number): State {
-    // Every number was given out by #numberOf; the state itself may be undefined.
+    // Every number was given out by #internState; the state itself may be undefined.
     return this.#states[number] as State;
   }
 
-  #numberOf(state: State): number {
+  #internState(state: State): number {
     const hash = this.#specification.hash(state);
-    const candidates = this.#numbersByHash.get(hash) ?? [];
+    const candidates = this.#idsByHash.get(hash) ?? [];
     const known = candidates.find((number) => this.#specification.equal(this.#state(number), state));
     if (known !== undefined) return known;
     const number = this.#states.push(state) - 1;
-    this.#numbersByHash.set(hash, [...candidates, number]);
+    this.#idsByHash.set(hash, [...candidates, number]);
     return number;
   }
 }

@@ -26,21 +26,21 @@ export interface RevisionResult<Input, Output> {
   readonly steps: number;
 }
 
-const [MAKES, MAY_FIND_NOTHING, READS] = [0, 1, 2] as const;
+const [MUTATION, POSSIBLE_NOOP, READ] = [0, 1, 2] as const;
 
-interface RevisedOperation {
+interface VersionedOperation {
   readonly index: number;
   readonly revision: number;
   /** Orders operations with equal revisions: mutations first, then deletes that may be no-ops, then reads. */
-  readonly rank: typeof MAKES | typeof MAY_FIND_NOTHING | typeof READS;
+  readonly rank: typeof MUTATION | typeof POSSIBLE_NOOP | typeof READ;
   readonly invokedAt: number;
   readonly returnedAt: number;
 }
 
-interface RevisedPart<Input, Output> {
+interface VersionedPart<Input, Output> {
   readonly part: Part<Input, Output>;
   readonly machine: Machine;
-  readonly operations: readonly RevisedOperation[];
+  readonly operations: readonly VersionedOperation[];
   readonly hasOpenMutation: boolean;
 }
 
@@ -55,23 +55,23 @@ export function checkRevisions<Input, Output>(
   compile: (operations: readonly Operation<Input, Output>[]) => Machine,
 ): RevisionResult<Input, Output> {
   const undecided: Part<Input, Output>[] = [];
-  const revised: RevisedPart<Input, Output>[] = [];
+  const versioned: VersionedPart<Input, Output>[] = [];
   for (const part of parts) {
-    if (hasRevisions(part)) revised.push(revisedPart(part, compile(part.operations)));
+    if (hasRevisions(part)) versioned.push(versionedPart(part, compile(part.operations)));
     else undecided.push(part);
   }
-  const replays = revised.map((candidate) => ({ candidate, ...replay(candidate) }));
-  const makers = new Set(replays.flatMap((replayed) => [...replayed.makers]));
-  const late = firstLateAnswers(revised, makers);
+  const replays = versioned.map((candidate) => ({ candidate, ...replay(candidate) }));
+  const mutations = new Set(replays.flatMap((replayed) => [...replayed.mutations]));
+  const stale = firstStaleResponses(versioned, mutations);
   const violations: RevisionViolation<Input, Output>[] = [];
   const legal: Pick<RevisionViolation<Input, Output>, "part" | "machine" | "order">[] = [];
   let steps = 0;
   for (const { candidate, ...replayed } of replays) {
     const { part, machine } = candidate;
     steps += replayed.steps;
-    const found = late.get(candidate) ?? replayed.failure;
+    const found = stale.get(candidate) ?? replayed.failure;
     if (found === undefined) legal.push({ part, machine, order: replayed.order });
-    else if (candidate.hasOpenMutation && !late.has(candidate)) undecided.push(part);
+    else if (candidate.hasOpenMutation && !stale.has(candidate)) undecided.push(part);
     else violations.push({ part, machine, order: replayed.order, ...found });
   }
   return { legal, violations, undecided, steps };
@@ -82,8 +82,8 @@ function hasRevisions({ operations }: Part<unknown, unknown>): boolean {
   return closed.length > 0 && closed.every(({ returned }) => returned?.revision !== undefined);
 }
 
-function revisedPart<Input, Output>(part: Part<Input, Output>, machine: Machine): RevisedPart<Input, Output> {
-  const operations: RevisedOperation[] = [];
+function versionedPart<Input, Output>(part: Part<Input, Output>, machine: Machine): VersionedPart<Input, Output> {
+  const operations: VersionedOperation[] = [];
   let hasOpenMutation = false;
   part.operations.forEach(({ invokedAt, returned }, index) => {
     const isRead = machine.isRead(index);
@@ -91,7 +91,7 @@ function revisedPart<Input, Output>(part: Part<Input, Output>, machine: Machine)
       hasOpenMutation ||= !isRead;
       return;
     }
-    const rank = isRead ? READS : machine.mayFindNothing?.(index) ? MAY_FIND_NOTHING : MAKES;
+    const rank = isRead ? READ : machine.mayFindNothing?.(index) ? POSSIBLE_NOOP : MUTATION;
     operations.push({ index, revision: returned.revision, rank, invokedAt, returnedAt: returned.at });
   });
   // If two deletes have the same revision, the second found the key absent. Ordering them by call time is legal
@@ -108,14 +108,14 @@ type Failure = Pick<RevisionViolation<unknown, unknown>, "blocked" | "reason">;
  * The first response of each part whose revision is older than one that was returned before its call. A mutation's must
  * be strictly newer.
  */
-function firstLateAnswers<Input, Output>(
-  parts: readonly RevisedPart<Input, Output>[],
-  makers: ReadonlySet<RevisedOperation>,
-): ReadonlyMap<RevisedPart<Input, Output>, Failure> {
+function firstStaleResponses<Input, Output>(
+  parts: readonly VersionedPart<Input, Output>[],
+  mutations: ReadonlySet<VersionedOperation>,
+): ReadonlyMap<VersionedPart<Input, Output>, Failure> {
   const all = parts.flatMap((part) => part.operations.map((operation) => ({ part, operation })));
   const calls = [...all].sort((left, right) => left.operation.invokedAt - right.operation.invokedAt);
   const returns = [...all].sort((left, right) => left.operation.returnedAt - right.operation.returnedAt);
-  const late = new Map<RevisedPart<Input, Output>, Failure>();
+  const stale = new Map<VersionedPart<Input, Output>, Failure>();
   let newest = Number.NEGATIVE_INFINITY;
   let next = 0;
   for (const { part, operation } of calls) {
@@ -123,41 +123,41 @@ function firstLateAnswers<Input, Output>(
       newest = Math.max(newest, returns[next]?.operation.revision ?? newest);
     }
     const { revision, index } = operation;
-    const isMaker = makers.has(operation);
-    if ((isMaker ? revision > newest : revision >= newest) || late.has(part)) continue;
-    const reason = `its revision ${revision} is ${isMaker ? "not newer than" : "older than"} ${newest}, which was returned before its call`;
-    late.set(part, { blocked: index, reason });
+    const isMutation = mutations.has(operation);
+    if ((isMutation ? revision > newest : revision >= newest) || stale.has(part)) continue;
+    const reason = `its revision ${revision} is ${isMutation ? "not newer than" : "older than"} ${newest}, which was returned before its call`;
+    stale.set(part, { blocked: index, reason });
   }
-  return late;
+  return stale;
 }
 
-/** Replays a part in revision order. `makers` holds the operations that created a revision. */
-function replay({ part, machine, operations, hasOpenMutation }: RevisedPart<unknown, unknown>): {
+/** Replays a part in revision order. `mutations` holds the operations that created a revision. */
+function replay({ part, machine, operations, hasOpenMutation }: VersionedPart<unknown, unknown>): {
   readonly order: readonly PlacedOperation[];
-  readonly makers: ReadonlySet<RevisedOperation>;
+  readonly mutations: ReadonlySet<VersionedOperation>;
   readonly failure: Failure | undefined;
   readonly steps: number;
 } {
   const order: PlacedOperation[] = [];
-  const makers = new Set(operations.filter(({ rank }) => rank === MAKES));
+  const mutations = new Set(operations.filter(({ rank }) => rank === MUTATION));
   let state = machine.initialState;
-  let made = Number.NEGATIVE_INFINITY;
+  let lastCreatedRevision = Number.NEGATIVE_INFINITY;
   for (const operation of operations) {
     const { index, revision, rank } = operation;
     const after = machine.step(state, index);
-    const isMaker = rank === MAKES || (rank === MAY_FIND_NOTHING && after !== state);
-    const isTaken = isMaker && revision === made;
-    if (after === ILLEGAL || isTaken) {
-      const reason = isTaken
+    const isMutation = rank === MUTATION || (rank === POSSIBLE_NOOP && after !== state);
+    const isDuplicate = isMutation && revision === lastCreatedRevision;
+    if (after === ILLEGAL || isDuplicate) {
+      const reason = isDuplicate
         ? `another operation created revision ${revision} of ${part.name === "" ? "the store" : part.name}, too`
         : `at revision ${revision} the value is ${machine.describeState(state)}`;
-      return { order, makers, failure: { blocked: index, reason }, steps: order.length + 1 };
+      return { order, mutations, failure: { blocked: index, reason }, steps: order.length + 1 };
     }
-    if (isMaker) made = revision;
+    if (isMutation) lastCreatedRevision = revision;
     // A delete is known to have created its revision only if no mutation has an unknown outcome.
-    if (isMaker && !hasOpenMutation) makers.add(operation);
+    if (isMutation && !hasOpenMutation) mutations.add(operation);
     state = after;
     order.push({ operation: index, state });
   }
-  return { order, makers, failure: undefined, steps: order.length };
+  return { order, mutations, failure: undefined, steps: order.length };
 }

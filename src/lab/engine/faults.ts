@@ -1,7 +1,7 @@
 // Injects process faults, numbers them so that shrinking can omit them, and generates the random faults for `chaos`.
 import { type Prng, unreachable } from "../../base/index.ts";
 import { partitionEvent } from "../simulator/index.ts";
-import type { Separates, VirtualNetwork } from "./network.ts";
+import type { LinkFilter, VirtualNetwork } from "./network.ts";
 import type { VirtualProcess } from "./process.ts";
 import type { Fault, FaultKind } from "./simulation/index.ts";
 
@@ -13,7 +13,7 @@ export interface RunFault extends Omit<Fault, "kind"> {
 }
 
 /** A fault that shrinking may leave out. */
-export interface DrawnFault extends RunFault {
+export interface NumberedFault extends RunFault {
   /** Its position among the scheduled faults of its run, from 0. */
   readonly number: number;
   readonly atMs: number;
@@ -27,7 +27,7 @@ const MS_PER_FAULT = 4000;
 const DURATION_MS = { from: 100, to: 30_000 };
 const APP_SHARE = 0.6;
 
-function effectText({ kind, target, ms }: RunFault): string {
+function describeFault({ kind, target, ms }: RunFault): string {
   if (kind !== "clock") return `${kind} ${target} for ${ms} ms`;
   return `clock of ${target} ${ms < 0 ? "behind" : "ahead"} by ${Math.abs(ms)} ms, for as long`;
 }
@@ -43,7 +43,7 @@ interface ChaosOptions {
  * Generates random faults that end within `ms`. Each seed uses a random subset of the fault kinds, because a bug that
  * needs two pauses would rarely be triggered if all kinds were always mixed.
  */
-export function drawFaults(
+export function generateFaults(
   random: Prng,
   { ms, kinds, apps, members }: ChaosOptions,
 ): { fault: RunFault; inMs: number }[] {
@@ -55,22 +55,22 @@ export function drawFaults(
     const hitsApp = apps.length > 0 && kind !== "partition" && (kind === "clock" || random.chance(APP_SHARE));
     const target = random.pick(hitsApp ? apps : members);
     const inMs = random.integer({ from: 0, to: lastMs - 1 });
-    const drawnMs = drawDuration(random, DURATION_MS);
+    const durationMs = randomDuration(random, DURATION_MS);
     const sign = kind === "clock" && random.chance(0.5) ? -1 : 1;
-    return { fault: { kind, target, ms: sign * Math.min(drawnMs, lastMs - inMs) }, inMs };
+    return { fault: { kind, target, ms: sign * Math.min(durationMs, lastMs - inMs) }, inMs };
   });
 }
 
 /** Returns a log-uniform random duration in whole milliseconds. */
-export function drawDuration(random: Prng, { from, to }: { readonly from: number; readonly to: number }): number {
+export function randomDuration(random: Prng, { from, to }: { readonly from: number; readonly to: number }): number {
   return Math.round(from * (to / from) ** random.float());
 }
 
 export class ProcessFaults {
   /** The scheduled faults that have begun, in that order. */
-  readonly begun: DrawnFault[] = [];
+  readonly startedFaults: NumberedFault[] = [];
   /** Scheduled faults that are due before this time are dropped. */
-  calmUntilMs = 0;
+  suppressUntilMs = 0;
   /** Called when a fault begins. */
   observer: ((fault: RunFault) => void) | undefined;
   readonly #network: VirtualNetwork;
@@ -91,21 +91,21 @@ export class ProcessFaults {
 
   schedule(fault: RunFault, inMs: number): void {
     const { queue } = this.#network.timeline;
-    this.#targetOf(fault);
+    this.#requireTarget(fault);
     const number = this.#scheduled++;
     if (this.#skipped.has(number)) return;
     queue.after(inMs, () => {
-      if (queue.now < this.calmUntilMs) return;
-      this.begun.push({ ...fault, number, atMs: queue.now });
-      this.inflict(fault);
+      if (queue.now < this.suppressUntilMs) return;
+      this.startedFaults.push({ ...fault, number, atMs: queue.now });
+      this.inject(fault);
     });
   }
 
-  inflict(fault: RunFault): void {
+  inject(fault: RunFault): void {
     const { timeline } = this.#network;
-    const target = this.#targetOf(fault);
-    const text = effectText(fault);
-    timeline.note(text);
+    const target = this.#requireTarget(fault);
+    const text = describeFault(fault);
+    timeline.addToHash(text);
     this.observer?.(fault);
     timeline.emit((at) => ({ type: "annotation", at, text, topic: "fault", replica: target.name }));
     timeline.queue.after(Math.abs(fault.ms), this.#begin(fault, target));
@@ -119,9 +119,9 @@ export class ProcessFaults {
       case "crash":
         return this.#crash(target);
       case "isolate":
-        return this.cut(around(target));
+        return this.cut(isolating(target));
       case "partition":
-        return this.cut((one, other) => around(target)(one, other) && this.#isMember(one) && this.#isMember(other));
+        return this.cut((one, other) => isolating(target)(one, other) && this.#isMember(one) && this.#isMember(other));
       case "clock":
         this.shiftClock(target, ms);
         return () => this.shiftClock(target, -ms);
@@ -135,7 +135,7 @@ export class ProcessFaults {
     const { timeline } = this.#network;
     const isPowerLost = target.damage?.(timeline.random(`crash/${target.name}/${timeline.queue.now}`)) === true;
     const restart = target.holdDown(isPowerLost ? "power loss" : "kill -9");
-    const reconnect = isPowerLost ? this.#network.cut(around(target)) : undefined;
+    const reconnect = isPowerLost ? this.#network.cut(isolating(target)) : undefined;
     return () => {
       reconnect?.();
       restart();
@@ -143,7 +143,7 @@ export class ProcessFaults {
   }
 
   /** Cuts network links and records that in the trace. Returns a function that restores them. */
-  cut(separates: Separates): () => void {
+  cut(separates: LinkFilter): () => void {
     const heal = this.#network.cut(separates);
     this.#traceCuts();
     return () => {
@@ -174,7 +174,7 @@ export class ProcessFaults {
     return this.#processes.get(name)?.kind === "member";
   }
 
-  #targetOf({ kind, target }: RunFault): VirtualProcess {
+  #requireTarget({ kind, target }: RunFault): VirtualProcess {
     const found = this.#processes.get(target);
     if (found === undefined || found.kind === "test") {
       const names = [...this.#processes.values()].filter((each) => each.kind !== "test").map(({ name }) => name);
@@ -188,6 +188,6 @@ export class ProcessFaults {
   }
 }
 
-function around({ name }: VirtualProcess): Separates {
+function isolating({ name }: VirtualProcess): LinkFilter {
   return (one, other) => one === name || other === name;
 }

@@ -27,16 +27,16 @@ export const EPOCH_MS = Date.UTC(2030, 0, 1);
 /** The duration of an event loop iteration. It is nonzero so that polling loops cannot starve other events. */
 export const TURN_MS = 0.05;
 
-const running = new AsyncLocalStorage<Incarnation>();
+const incarnationContext = new AsyncLocalStorage<Incarnation>();
 
 /** Returns the incarnation of the calling code, or undefined outside a simulation. */
 export function currentIncarnation(): Incarnation | undefined {
-  return running.getStore();
+  return incarnationContext.getStore();
 }
 
 /** Runs code with the real clock, timers and randomness. */
 export function outsideSimulation<Result>(act: () => Result): Result {
-  return running.exit(act);
+  return incarnationContext.exit(act);
 }
 
 export class Incarnation implements Clock {
@@ -61,10 +61,10 @@ export class Incarnation implements Clock {
   #resumedMs: number;
   #isDead = false;
 
-  constructor(machine: ProcessTraits, timeline: RunTimeline, life: number) {
+  constructor(machine: ProcessTraits, timeline: RunTimeline, startCount: number) {
     this.name = machine.name;
     this.kind = machine.kind;
-    this.random = timeline.random(`host/${machine.name}/${life}`);
+    this.random = timeline.random(`host/${machine.name}/${startCount}`);
     this.#machine = machine;
     this.#timeline = timeline;
     this.#resumedMs = timeline.queue.now;
@@ -128,7 +128,7 @@ export class Incarnation implements Clock {
   deliver(act: () => void): void {
     if (this.#isDead) return;
     if (this.isPaused || this.#deferred.length > 0) this.#deferred.push(act);
-    else this.contain(act);
+    else this.runInContext(act);
   }
 
   /** Sends a packet: now, at the end of the pause, or never if the incarnation is dead. */
@@ -153,7 +153,7 @@ export class Incarnation implements Clock {
       this.#resumedMs = this.now();
       this.#timeline.emit((at) => ({ type: "resume", at, replica }));
       for (const send of this.#unsent.splice(0)) send();
-      this.#catchUp();
+      this.#runDeferredEvents();
     };
   }
 
@@ -161,7 +161,7 @@ export class Incarnation implements Clock {
    * Registers cleanup that the kernel would perform when the process dies, such as closing a socket. Returns a function
    * that unregisters the cleanup.
    */
-  atDeath(cleanup: () => void): () => void {
+  onDeath(cleanup: () => void): () => void {
     this.#cleanups.add(cleanup);
     return () => void this.#cleanups.delete(cleanup);
   }
@@ -175,17 +175,17 @@ export class Incarnation implements Clock {
   }
 
   /** Handles one deferred event per event of the run, so that promises settle between them. */
-  #catchUp(): void {
+  #runDeferredEvents(): void {
     const next = this.isPaused ? undefined : this.#deferred.shift();
     if (next === undefined) return;
-    this.#timeline.queue.after(0, () => this.#catchUp());
-    this.contain(next);
+    this.#timeline.queue.after(0, () => this.#runDeferredEvents());
+    this.runInContext(next);
   }
 
   /** Runs code in this incarnation's context, even if it is paused or dead. Use `deliver` for events. */
-  contain(act: () => void): void {
+  runInContext(act: () => void): void {
     try {
-      this.#scope ??= running.run(this, () => new AsyncResource("Incarnation"));
+      this.#scope ??= incarnationContext.run(this, () => new AsyncResource("Incarnation"));
       this.#scope.runInAsyncScope(act);
     } catch (error) {
       this.fail(error);

@@ -2,10 +2,10 @@
 // simulated systems `full` and `join` are built on it. Start reading at run-seed.ts.
 
 export { failOnAssertion } from "./assertions.ts";
-export type { DiskCondition, DiskPace, FileChange } from "./disk/mount.ts";
+export type { DiskCondition, DiskTiming, FileChange } from "./disk/mount.ts";
 export { flipBit } from "./disk/mount.ts";
 export { VirtualFiles } from "./disk/virtual-files.ts";
-export { drawDuration, FAULT_KINDS, type RunFault, type RunFaultKind } from "./faults.ts";
+export { FAULT_KINDS, type RunFault, type RunFaultKind, randomDuration } from "./faults.ts";
 export { Patches } from "./globals/patches.ts";
 export { withoutStacks } from "./globals/stacks.ts";
 export { catchUncaught } from "./globals/uncaught.ts";
@@ -27,8 +27,8 @@ export { httpHeadline } from "./peers/peer-labels.ts";
 export { aliasUrls, PeerNetwork, peerUrlOf, runtimeOn } from "./peers/peer-network.ts";
 export { TransportJudge } from "./peers/transport-judge.ts";
 export { VirtualProcess } from "./process.ts";
-export { ConnectionError, RemoteCalls, type Wire } from "./remote-calls.ts";
-export { drive, runExclusively, runSeed, type SeedOptions, type SeedResult } from "./run-seed.ts";
+export { type CallConnection, ConnectionError, RemoteCalls } from "./remote-calls.ts";
+export { runExclusively, runSeed, runUntilDone, type SeedOptions, type SeedResult } from "./run-seed.ts";
 export type { SeedRun } from "./seed-run.ts";
 export { errorText, isSameFailure, shrinkFaults } from "./shrink.ts";
 export { VirtualSocket } from "./socket.ts";

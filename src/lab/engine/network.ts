@@ -6,7 +6,7 @@ import type { Incarnation } from "./incarnation.ts";
 import type { RunTimeline } from "./timeline.ts";
 
 /** Whether packets from one process to another are held. */
-export type Separates = (from: string, to: string) => boolean;
+export type LinkFilter = (from: string, to: string) => boolean;
 
 /** A message in the trace. A packet may carry several. */
 export type PacketLabel = Omit<SendEvent, "type" | "at" | "id" | "from" | "to">;
@@ -33,9 +33,9 @@ interface Link {
 export class VirtualNetwork {
   readonly timeline: RunTimeline;
   /** The active cuts, with their start times. */
-  readonly #cuts = new Map<Separates, number>();
+  readonly #cuts = new Map<LinkFilter, number>();
   readonly #links = new Map<string, Link>();
-  readonly #blocked = new Set<() => void>();
+  readonly #retriesAfterHeal = new Set<() => void>();
   #packets = 0;
 
   constructor(timeline: RunTimeline) {
@@ -48,14 +48,14 @@ export class VirtualNetwork {
   }
 
   /** Cuts links, and returns a function that restores them. Cuts may overlap. */
-  cut(separates: Separates): () => void {
+  cut(separates: LinkFilter): () => void {
     const { queue } = this.timeline;
     this.#cuts.set(separates, queue.now);
     return () => {
       this.#cuts.delete(separates);
       for (const link of this.#links.values()) if (separates(link.from, link.to)) link.disturbedUntilMs = queue.now;
-      const retries = [...this.#blocked];
-      this.#blocked.clear();
+      const retries = [...this.#retriesAfterHeal];
+      this.#retriesAfterHeal.clear();
       for (const retry of retries) retry();
     };
   }
@@ -67,8 +67,8 @@ export class VirtualNetwork {
     return undefined;
   }
 
-  /** Records the start of a connection fault for `calmSinceMs`. Returns a function that records its end. */
-  noteDisturbance(from: string, to: string): () => void {
+  /** Records the start of a connection fault for `faultFreeSinceMs`. Returns a function that records its end. */
+  beginLinkFault(from: string, to: string): () => void {
     const link = this.#link(from, to);
     link.disturbances++;
     return () => {
@@ -78,17 +78,17 @@ export class VirtualNetwork {
   }
 
   /** Returns when the last fault between two processes ended, in either direction, or Infinity if one is active. */
-  calmSinceMs(one: string, other: string): number {
+  faultFreeSinceMs(one: string, other: string): number {
     const ends = [this.#link(one, other), this.#link(other, one)].map((link) => {
-      const isDisturbed = link.disturbances > 0 || this.cutForMs(link.from, link.to) !== undefined;
-      return isDisturbed ? Number.POSITIVE_INFINITY : link.disturbedUntilMs;
+      const hasFault = link.disturbances > 0 || this.cutForMs(link.from, link.to) !== undefined;
+      return hasFault ? Number.POSITIVE_INFINITY : link.disturbedUntilMs;
     });
     return Math.max(...ends);
   }
 
   /** Calls `retry` once, when the next cut ends. */
-  awaitHealing(retry: () => void): void {
-    this.#blocked.add(retry);
+  onNextHeal(retry: () => void): void {
+    this.#retriesAfterHeal.add(retry);
   }
 
   nextPacketId(): number {
@@ -134,7 +134,7 @@ export class Pipe {
    */
   send(arrive: () => void, labels?: Labels): void {
     const { queue, journal } = this.#network.timeline;
-    const packet = labels !== undefined && journal.isTraced ? this.#traced(arrive, labels()) : arrive;
+    const packet = labels !== undefined && journal.isTraced ? this.#withTracing(arrive, labels()) : arrive;
     if (this.#isSevered) return;
     const jitterMs = this.random.chance(SLOW.chance) ? SLOW.jitterMs : JITTER_MS;
     this.delay(DELAY_MS_MIN + this.random.float() * jitterMs);
@@ -167,20 +167,19 @@ export class Pipe {
   #retransmit(): void {
     const { queue } = this.#network.timeline;
     const again = (): void => this.#retransmit();
-    if (this.#isCut)
-      return this.#network.awaitHealing(() => queue.after(this.random.float() * RETRANSMIT_MS_MAX, again));
+    if (this.#isCut) return this.#network.onNextHeal(() => queue.after(this.random.float() * RETRANSMIT_MS_MAX, again));
     const packet = this.#held.shift();
     if (this.#held.length > 0) queue.after(0, again);
     packet?.();
   }
 
-  #traced(arrive: () => void, labels: readonly PacketLabel[]): () => void {
+  #withTracing(arrive: () => void, labels: readonly PacketLabel[]): () => void {
     const { timeline } = this.#network;
-    const way = { from: this.#from, to: this.#to };
-    const messages = labels.map((label) => ({ id: this.#network.nextPacketId(), ...way, ...label }));
+    const route = { from: this.#from, to: this.#to };
+    const messages = labels.map((label) => ({ id: this.#network.nextPacketId(), ...route, ...label }));
     for (const message of messages) timeline.emit((at) => ({ type: "send", at, ...message }));
     return () => {
-      for (const { id, message } of messages) timeline.emit((at) => ({ type: "deliver", at, id, ...way, message }));
+      for (const { id, message } of messages) timeline.emit((at) => ({ type: "deliver", at, id, ...route, message }));
       arrive();
     };
   }

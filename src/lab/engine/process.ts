@@ -23,7 +23,7 @@ export class VirtualProcess implements ProcessTraits {
   readonly #timeline: RunTimeline;
   readonly #boot: ProcessDefinition["boot"];
   #incarnation: Incarnation;
-  #lives = 0;
+  #startCount = 0;
   /** The number of `holdDown` calls that have not been released. */
   #holds = 0;
 
@@ -57,7 +57,7 @@ export class VirtualProcess implements ProcessTraits {
   }
 
   #start(): Incarnation {
-    const incarnation = new Incarnation(this, this.#timeline, this.#lives++);
+    const incarnation = new Incarnation(this, this.#timeline, this.#startCount++);
     // Apps start in an order that the seed chooses.
     incarnation.after(this.kind === "app" ? incarnation.random.float() * APP_START_MS_MAX : 0, () =>
       this.#boot?.(incarnation),

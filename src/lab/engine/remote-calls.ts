@@ -5,9 +5,9 @@ import type { Incarnation } from "./incarnation.ts";
 import type { PacketLabel, Pipe, VirtualNetwork } from "./network.ts";
 
 /** The connection on which a request is about to be sent. */
-export interface Wire {
-  readonly forth: Pipe;
-  readonly back: Pipe;
+export interface CallConnection {
+  readonly toServer: Pipe;
+  readonly toClient: Pipe;
   /** Resets the caller's end of the connection. Undefined for a reliable connection, which must not lose data. */
   readonly reset: (() => void) | undefined;
 }
@@ -15,7 +15,7 @@ export interface Wire {
 export interface RemoteOptions {
   /** If true, each call from an app uses its own connection, which may break or time out. */
   readonly isUnreliable?: boolean | undefined;
-  readonly sending?: ((wire: Wire) => void) | undefined;
+  readonly sending?: ((wire: CallConnection) => void) | undefined;
 }
 
 interface RemoteCall<Result> {
@@ -41,7 +41,13 @@ export class ConnectionError extends Error {
 }
 
 const TIMEOUT_MS = 10_000;
-const IN_FULL = { depth: null, maxArrayLength: null, maxStringLength: null, breakLength: Infinity, compact: true };
+const INSPECT_OPTIONS = {
+  depth: null,
+  maxArrayLength: null,
+  maxStringLength: null,
+  breakLength: Infinity,
+  compact: true,
+};
 const SUMMARY_LENGTH_MAX = 120;
 
 /** Makes calls to one server process. */
@@ -49,7 +55,7 @@ export class RemoteCalls {
   readonly #network: VirtualNetwork;
   readonly #server: Incarnation;
   readonly #options: RemoteOptions;
-  readonly #connections = new WeakMap<Incarnation, Wire>();
+  readonly #connections = new WeakMap<Incarnation, CallConnection>();
 
   constructor(network: VirtualNetwork, server: Incarnation, options: RemoteOptions) {
     this.#network = network;
@@ -64,44 +70,48 @@ export class RemoteCalls {
     const { promise, resolve, reject } = Promise.withResolvers<Result>();
     const reset = (): void => caller.deliver(() => reject(new ConnectionError("read", "ECONNRESET")));
     const mayBreak = this.#options.isUnreliable === true && caller.kind === "app";
-    const wire = mayBreak ? this.#connect(caller, reset) : this.#reliableWire(caller);
+    const wire = mayBreak ? this.#connect(caller, reset) : this.#reliableConnection(caller);
     const answer = (settle: () => void, text: string): void =>
-      wire.back.sendFrom(server, () => caller.deliver(settle), this.#describe(`${name} response`, text));
+      wire.toClient.sendFrom(server, () => caller.deliver(settle), this.#hashAndLabel(`${name} response`, text));
     const serve = (): void =>
       void execute().then(
-        (result) => answer(() => resolve(result), inspect(result, IN_FULL)),
+        (result) => answer(() => resolve(result), inspect(result, INSPECT_OPTIONS)),
         (error) => answer(() => reject(error), String(error)),
       );
     this.#options.sending?.(wire);
-    wire.forth.sendFrom(caller, () => server.deliver(serve), this.#describe(name, inspect(request, IN_FULL)));
+    wire.toServer.sendFrom(
+      caller,
+      () => server.deliver(serve),
+      this.#hashAndLabel(name, inspect(request, INSPECT_OPTIONS)),
+    );
 
     const timeOut = (): void => reject(new ConnectionError("read", "ETIMEDOUT"));
     const timer = mayBreak ? caller.after(TIMEOUT_MS, timeOut) : undefined;
     const listener = signal && addAbortListener(signal, () => reject(signal.reason));
-    const forgetDeath = server.atDeath(() => wire.back.send(reset));
+    const removeDeathListener = server.onDeath(() => wire.toClient.send(reset));
     try {
       return await promise;
     } finally {
       timer?.cancel();
       listener?.[Symbol.dispose]();
-      forgetDeath();
+      removeDeathListener();
     }
   }
 
-  #reliableWire(caller: Incarnation): Wire {
+  #reliableConnection(caller: Incarnation): CallConnection {
     const wire = this.#connections.get(caller) ?? this.#connect(caller, undefined);
     this.#connections.set(caller, wire);
     return wire;
   }
 
-  #connect({ name }: Incarnation, reset: Wire["reset"]): Wire {
+  #connect({ name }: Incarnation, reset: CallConnection["reset"]): CallConnection {
     const host = this.#server.name;
-    return { forth: this.#network.pipe(name, host), back: this.#network.pipe(host, name), reset };
+    return { toServer: this.#network.pipe(name, host), toClient: this.#network.pipe(host, name), reset };
   }
 
   /** Adds a message to the hash, and returns its label. */
-  #describe(message: string, content: string): () => PacketLabel[] {
-    this.#network.timeline.note(`${message} ${content}`);
+  #hashAndLabel(message: string, content: string): () => PacketLabel[] {
+    this.#network.timeline.addToHash(`${message} ${content}`);
     return () => [{ message, summary: content.slice(0, SUMMARY_LENGTH_MAX) }];
   }
 }

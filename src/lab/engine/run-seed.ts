@@ -10,7 +10,7 @@
 // such as setTimeout.
 import * as timers from "node:timers";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceEvent } from "../trace/index.ts";
-import type { DrawnFault } from "./faults.ts";
+import type { NumberedFault } from "./faults.ts";
 import { replaceGlobals } from "./globals/index.ts";
 import { currentIncarnation } from "./incarnation.ts";
 import type { ClusterOptions } from "./members/cluster.ts";
@@ -38,7 +38,7 @@ export interface SeedResult {
   readonly virtualMs: number;
   readonly events: number;
   /** The scheduled faults that began. */
-  readonly faults: readonly DrawnFault[];
+  readonly faults: readonly NumberedFault[];
   /** The number of scheduled faults, including skipped ones and those after the end. */
   readonly faultsScheduled: number;
   readonly skippedFaults: ReadonlySet<number>;
@@ -64,7 +64,7 @@ let lastRun: Promise<unknown> = Promise.resolve();
  * Runs `body` with one seed, after any earlier runs. A failing seed does not reject, but sets the result's `failure`.
  */
 export function runSeed(options: SeedOptions, body: Body): Promise<SeedResult> {
-  return runExclusively(() => runAlone(options, body));
+  return runExclusively(() => executeSeed(options, body));
 }
 
 /** Calls `run` when all earlier runs have ended. */
@@ -79,7 +79,7 @@ export function runExclusively<Result>(run: () => Promise<Result>): Promise<Resu
   return result;
 }
 
-async function runAlone(options: SeedOptions, body: Body): Promise<SeedResult> {
+async function executeSeed(options: SeedOptions, body: Body): Promise<SeedResult> {
   const { limitMs = LIMIT_MS, skippedFaults = new Set(), trace } = options;
   const events: TraceEvent[] = [];
   const timeline = new RunTimeline(String(options.seed), trace && ((event) => events.push(event)));
@@ -88,7 +88,11 @@ async function runAlone(options: SeedOptions, body: Body): Promise<SeedResult> {
   try {
     replacements.use(replaceGlobals());
     replacements.use(options.guard?.(run));
-    await drive(timeline, { isDone: () => run.cluster.isReady, limitMs: START_MS_MAX, subject: "the cluster's start" });
+    await runUntilDone(timeline, {
+      isDone: () => run.cluster.isReady,
+      limitMs: START_MS_MAX,
+      subject: "the cluster's start",
+    });
     let hasEnded = false;
     const runBody = async (): Promise<void> => {
       await body(run);
@@ -99,7 +103,7 @@ async function runAlone(options: SeedOptions, body: Body): Promise<SeedResult> {
       kind: "test",
       boot: (incarnation) => void runBody().catch((error) => incarnation.fail(error)),
     });
-    await drive(timeline, { isDone: () => hasEnded, limitMs, subject: "the simulation" });
+    await runUntilDone(timeline, { isDone: () => hasEnded, limitMs, subject: "the simulation" });
     await run.end();
   } finally {
     await replacements.disposeAsync();
@@ -114,12 +118,12 @@ async function runAlone(options: SeedOptions, body: Body): Promise<SeedResult> {
       detail: errorText(failure.error),
       ...(failure.thrower !== undefined && { replica: failure.thrower }),
     }));
-  if (trace !== undefined) for (const event of [firstEvent(run, options), ...events]) trace(event);
+  if (trace !== undefined) for (const event of [traceHeader(run, options), ...events]) trace(event);
   return {
     hash: journal.hash,
     virtualMs: queue.now,
-    events: queue.happened,
-    faults: run.faults.begun,
+    events: queue.executedCount,
+    faults: run.faults.startedFaults,
     faultsScheduled: run.faults.scheduled,
     skippedFaults,
     failure,
@@ -131,7 +135,7 @@ async function runAlone(options: SeedOptions, body: Body): Promise<SeedResult> {
  * Node drains all pending ticks and promise callbacks between two of them. An `await` would drain only some, so virtual
  * time would advance while simulated processes still had work to do.
  */
-export function drive(
+export function runUntilDone(
   timeline: RunTimeline,
   phase: { isDone(): boolean; limitMs: number; subject: string },
 ): Promise<void> {
@@ -158,7 +162,7 @@ export function drive(
 }
 
 /** Builds the trace's header. It lists every process as a replica, so that the viewer shows its pauses and crashes. */
-function firstEvent(run: SeedRun, { seed, replay }: SeedOptions): TraceEvent {
+function traceHeader(run: SeedRun, { seed, replay }: SeedOptions): TraceEvent {
   return {
     type: "run",
     at: 0,

@@ -4,7 +4,7 @@ import type { Prng } from "../../base/index.ts";
 import { Client, type ConnectionOptions } from "../../client/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
 import { CallLabels } from "./call-labels.ts";
-import { drawFaults, FAULT_KINDS, ProcessFaults, type RunFault, type RunFaultKind } from "./faults.ts";
+import { FAULT_KINDS, generateFaults, ProcessFaults, type RunFault, type RunFaultKind } from "./faults.ts";
 import { currentIncarnation, type Incarnation } from "./incarnation.ts";
 import { type ClusterOptions, VirtualCluster } from "./members/cluster.ts";
 import { CLIENT_PORT } from "./members/config.ts";
@@ -94,7 +94,7 @@ export class SeedRun {
    * called with each socket that the client opens.
    */
   client(options: Partial<ConnectionOptions> = {}, opened?: (socket: Duplex) => void): Client {
-    const incarnation = this.#caller("client");
+    const incarnation = this.#requireIncarnation("client");
     return new Client({
       endpoints: incarnation.random.shuffle(this.members).map((name) => this.cluster.member(name).endpoint),
       holderName: incarnation.name,
@@ -119,7 +119,7 @@ export class SeedRun {
   }
 
   sleep(ms: number): Promise<void> {
-    const incarnation = this.#caller("sleep");
+    const incarnation = this.#requireIncarnation("sleep");
     return new Promise((resolve) => incarnation.after(ms, resolve));
   }
 
@@ -127,7 +127,7 @@ export class SeedRun {
     const ended = this.sleep(ms);
     const apps = this.processes.filter(({ kind }) => kind === "app").map(({ name }) => name);
     const random = this.#timeline.random(`chaos/${this.faults.scheduled}`);
-    for (const { fault, inMs } of drawFaults(random, { ms, kinds, apps, members: this.members }))
+    for (const { fault, inMs } of generateFaults(random, { ms, kinds, apps, members: this.members }))
       this.schedule(fault, inMs);
     return ended;
   }
@@ -138,7 +138,7 @@ export class SeedRun {
   }
 
   inflict(fault: RunFault): void {
-    this.faults.inflict(fault);
+    this.faults.inject(fault);
   }
 
   /** Kills every process. */
@@ -147,7 +147,7 @@ export class SeedRun {
     return this.#peers.releaseParsers();
   }
 
-  #caller(method: string): Incarnation {
+  #requireIncarnation(method: string): Incarnation {
     const incarnation = currentIncarnation();
     if (incarnation === undefined) throw new Error(`sim.${method} was called outside its simulation`);
     return incarnation;

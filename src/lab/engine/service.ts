@@ -19,14 +19,14 @@ export function serveObject<Fake extends object>(
   options: RemoteOptions = {},
 ): Remote<Fake> {
   const calls = new RemoteCalls(network, server, options);
-  const call = async (name: string, given: unknown[]): Promise<unknown> => {
+  const call = async (name: string, rawArgs: unknown[]): Promise<unknown> => {
     const caller = currentIncarnation();
     if (caller === undefined) throw new Error(`${server.name}.${name} was called outside its simulation`);
-    const { args, signal } = options.isUnreliable ? withoutSignal(given) : { args: given, signal: undefined };
-    const request = copyFor(caller, args, `the arguments of ${server.name}.${name}`);
+    const { args, signal } = options.isUnreliable ? withoutSignal(rawArgs) : { args: rawArgs, signal: undefined };
+    const request = cloneOrFail(caller, args, `the arguments of ${server.name}.${name}`);
     const execute = async (): Promise<unknown> => {
       const result = await failOnAssertion(() => (fake as Record<string, Method>)[name]?.(...request));
-      return copyFor(server, result, `the result of ${server.name}.${name}`);
+      return cloneOrFail(server, result, `the result of ${server.name}.${name}`);
     };
     return await calls.call(caller, { name, request, execute, signal });
   };
@@ -53,7 +53,7 @@ function withoutSignal(args: unknown[]): { args: unknown[]; signal: AbortSignal 
 }
 
 /** Clones a value. An uncloneable value fails the run, because an app would mistake the error for an outage. */
-function copyFor<Value>(sender: Incarnation, value: Value, subject: string): Value {
+function cloneOrFail<Value>(sender: Incarnation, value: Value, subject: string): Value {
   try {
     const copy = structuredClone(value);
     restoreBuffers(value, copy, new Set());

@@ -57,8 +57,8 @@ export function isSameFailure(one: Pick<Outcome, "failure">, other: Pick<Outcome
     if (failure === undefined) return undefined;
     const [firstLine = ""] = errorText(failure.error).split("\n");
     const frames = String(Object(failure.error).stack).match(/^\s+at .*:\d+:\d+\)?$/gm) ?? [];
-    const place = frames.find((frame) => !/node:|node_modules/.test(frame));
-    return `${firstLine.replaceAll(/[\w.-]+/g, (word) => (/\d/.test(word) ? "#" : word))} ${place}`;
+    const location = frames.find((frame) => !/node:|node_modules/.test(frame));
+    return `${firstLine.replaceAll(/[\w.-]+/g, (word) => (/\d/.test(word) ? "#" : word))} ${location}`;
   };
   return signatureOf(one) === signatureOf(other);
 }

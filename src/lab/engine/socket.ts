@@ -34,8 +34,8 @@ export class VirtualSocket extends Duplex {
   /** The remote socket, once the connection has been accepted. */
   peer: VirtualSocket | undefined;
   readonly #options: SocketOptions;
-  readonly #forgetDeath: () => void;
-  readonly #releases: (() => void)[] = [];
+  readonly #removeDeathListener: () => void;
+  readonly #releaseListeners: (() => void)[] = [];
   #packetsInFlight = 0;
   /** Bytes that have arrived, and wait for the next packet. */
   #unread: Buffer | undefined;
@@ -50,7 +50,7 @@ export class VirtualSocket extends Duplex {
     this.remotePort = options.remotePort;
     this.outbound = options.outbound;
     this.#options = options;
-    this.#forgetDeath = incarnation.atDeath(() => {
+    this.#removeDeathListener = incarnation.onDeath(() => {
       this.#release();
       if (!incarnation.hasVanished) this.outbound.send(() => this.peer?.receiveEnd());
     });
@@ -61,8 +61,8 @@ export class VirtualSocket extends Duplex {
   }
 
   /** Calls `act` once, when the open socket is closed or its process dies. */
-  atRelease(act: () => void): void {
-    this.#releases.push(act);
+  onRelease(act: () => void): void {
+    this.#releaseListeners.push(act);
   }
 
   /** Fails the socket with a system error. */
@@ -111,7 +111,7 @@ export class VirtualSocket extends Duplex {
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     this.#release();
     this.#sendEnd();
-    this.incarnation.transmit(this.#forgetDeath); // until the FIN is sent, a crash must close the connection
+    this.incarnation.transmit(this.#removeDeathListener); // until the FIN is sent, a crash must close the connection
     done(error);
   }
 
@@ -167,6 +167,6 @@ export class VirtualSocket extends Duplex {
   }
 
   #release(): void {
-    for (const act of this.#releases.splice(0)) act();
+    for (const act of this.#releaseListeners.splice(0)) act();
   }
 }

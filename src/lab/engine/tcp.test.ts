@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { VirtualNetwork } from "./network.ts";
 import { VirtualProcess } from "./process.ts";
-import { drive } from "./run-seed.ts";
+import { runUntilDone } from "./run-seed.ts";
 import { VirtualTcp } from "./tcp.ts";
 import { RunTimeline } from "./timeline.ts";
 
@@ -18,7 +18,8 @@ function connect(port = 1) {
   const socket = tcp.connect(start("client"), { host: "server", port, labels: () => [] });
   socket.resume().on("end", () => events.push("end"));
   socket.on("error", (error) => events.push(Object(error).code));
-  const settle = () => drive(timeline, { isDone: () => timeline.queue.length === 0, limitMs: 60_000, subject: "it" });
+  const settle = () =>
+    runUntilDone(timeline, { isDone: () => timeline.queue.length === 0, limitMs: 60_000, subject: "it" });
   return { server, socket, reads, events, settle };
 }
 

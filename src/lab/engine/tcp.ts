@@ -47,7 +47,7 @@ export class VirtualTcp {
       if (this.#ports.get(address) === opened) this.#ports.delete(address);
     };
     this.#ports.set(address, opened);
-    incarnation.atDeath(close);
+    incarnation.onDeath(close);
     return close;
   }
 
@@ -55,39 +55,43 @@ export class VirtualTcp {
   connect(client: Incarnation, options: ConnectOptions): VirtualSocket {
     const { host, port, ready, delayMs = 0, firewall } = options;
     const { network } = this;
-    const [forth, back] = [network.pipe(client.name, host), network.pipe(host, client.name)];
+    const [toServer, toClient] = [network.pipe(client.name, host), network.pipe(host, client.name)];
     const observers = (sender: Side) => ({
       labels: (bytes: Buffer) => options.labels(sender, bytes),
       writing(bytes: Buffer) {
-        network.timeline.note(bytes);
+        network.timeline.addToHash(bytes);
         options.writing?.(sender, bytes);
       },
     });
-    const near = new VirtualSocket(client, {
+    const clientSocket = new VirtualSocket(client, {
       remoteAddress: host,
       remotePort: port,
-      outbound: forth,
+      outbound: toServer,
       ...observers("client"),
     });
     const caller = { remoteAddress: client.name, remotePort: FIRST_CLIENT_PORT + this.#connections++ };
     const established = (): void => {
-      if (!near.destroyed) ready?.();
+      if (!clientSocket.destroyed) ready?.();
     };
     const refused = (): void => {
-      forth.sever();
-      near.reset("connect", "ECONNREFUSED");
+      toServer.sever();
+      clientSocket.reset("connect", "ECONNREFUSED");
     };
-    if (firewall === "drops") forth.sever();
-    forth.delay(delayMs);
-    forth.sendFrom(client, () => {
+    if (firewall === "drops") toServer.sever();
+    toServer.delay(delayMs);
+    toServer.sendFrom(client, () => {
       const server = this.#ports.get(`${host}:${port}`);
-      if (server === undefined || firewall === "refuses") return back.send(refused);
-      const far = new VirtualSocket(server.incarnation, { ...caller, outbound: back, ...observers("server") });
-      near.peer = far;
-      far.peer = near;
-      if (ready !== undefined) back.send(() => client.deliver(established));
-      server.incarnation.deliver(() => server.accept(far));
+      if (server === undefined || firewall === "refuses") return toClient.send(refused);
+      const serverSocket = new VirtualSocket(server.incarnation, {
+        ...caller,
+        outbound: toClient,
+        ...observers("server"),
+      });
+      clientSocket.peer = serverSocket;
+      serverSocket.peer = clientSocket;
+      if (ready !== undefined) toClient.send(() => client.deliver(established));
+      server.incarnation.deliver(() => server.accept(serverSocket));
     });
-    return near;
+    return clientSocket;
   }
 }

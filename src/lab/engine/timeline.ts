@@ -38,7 +38,7 @@ export class RunTimeline {
   }
 
   /** Adds content, and the current time, to the run's hash. */
-  note(content: Uint8Array | string): void {
+  addToHash(content: Uint8Array | string): void {
     const hash = typeof content === "string" ? hashText(HASH_START, content) : hashBytes(HASH_START, content);
     this.journal.note(0, hash, hash, content.length);
   }

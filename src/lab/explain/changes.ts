@@ -49,17 +49,17 @@ function simultaneousEventRange(
 }
 
 function roleChanges(before: TracedReplica, after: TracedReplica): readonly Phrase[] {
-  const [was, is] = [before, after].map(({ status, role }) => (status === "up" ? role : status));
+  const [oldRole, newRole] = [before, after].map(({ status, role }) => (status === "up" ? role : status));
   const changes: Phrase[] = [];
-  if (is !== undefined && was !== is)
-    changes.push(was === undefined ? say`${strong(is)}` : say`${was} → ${strong(is)}`);
+  if (newRole !== undefined && oldRole !== newRole)
+    changes.push(oldRole === undefined ? say`${strong(newRole)}` : say`${oldRole} → ${strong(newRole)}`);
   if (after.term !== undefined && after.term !== before.term) {
     changes.push(before.term === undefined ? say`term ${after.term}` : say`term ${before.term} → ${after.term}`);
   }
   if (after.votedFor != null && (after.votedFor !== before.votedFor || after.term !== before.term)) {
     changes.push(say`votes for ${after.votedFor} in term ${after.term ?? "?"}`);
   }
-  if (after.leader != null && after.leader !== before.leader && is !== "leader")
+  if (after.leader != null && after.leader !== before.leader && newRole !== "leader")
     changes.push(say`follows ${after.leader}`);
   return changes;
 }

@@ -5,7 +5,7 @@ import type { RunView, TracedReplica, TraceEntry, TraceNodeId } from "../trace/i
 import { actingLeader } from "./recording/acting-leader.ts";
 import { holdersOf } from "./recording/entries.ts";
 import type { LaneSpan } from "./recording/lanes.ts";
-import { canDecide, majoritySize, sideOf, votersOf } from "./recording/reach.ts";
+import { formsQuorum, majoritySize, reachableFrom, votersOf } from "./recording/reach.ts";
 import type { Recording } from "./recording/recording.ts";
 import { changesRole } from "./recording/role-transitions.ts";
 import { code, type Phrase, say } from "./text/phrase.ts";
@@ -13,7 +13,7 @@ import { count, durationText, entryName, listText, seconds } from "./text/words.
 import { leadershipEndBefore, leadershipEndOf } from "./why/leadership-end.ts";
 
 /** The headline mentions an entry that stays uncommitted for this long. Replication normally takes milliseconds. */
-const LONG_MS = 1000;
+const SLOW_COMMIT_MS = 1000;
 
 export interface Headline {
   readonly title: Phrase;
@@ -26,8 +26,8 @@ export function headline(recording: Recording, event: number): Headline {
   if (number === 0) return { title: say`Nothing has happened yet.` };
   const moment = new Moment(recording, number);
   const { leader } = moment;
-  if (leader === undefined) return withoutLeader(moment);
-  return moment.hasJustWon(leader) ? afterElection(moment, leader) : underLeader(moment, leader);
+  if (leader === undefined) return leaderlessHeadline(moment);
+  return moment.hasJustWon(leader) ? electionHeadline(moment, leader) : leaderHeadline(moment, leader);
 }
 
 /** The state of a run after an event. */
@@ -70,8 +70,8 @@ class Moment {
   }
 
   /** The running voters that can exchange messages with a replica, itself included. */
-  reachOf(id: TraceNodeId): readonly TraceNodeId[] {
-    return sideOf(this.view.partition, id, this.voters).filter((other) => this.replica(other).status === "up");
+  reachableVoters(id: TraceNodeId): readonly TraceNodeId[] {
+    return reachableFrom(this.view.partition, id, this.voters).filter((other) => this.replica(other).status === "up");
   }
 
   hasJustWon(leader: TraceNodeId): boolean {
@@ -80,22 +80,22 @@ class Moment {
   }
 }
 
-function afterElection(moment: Moment, leader: TraceNodeId): Headline {
+function electionHeadline(moment: Moment, leader: TraceNodeId): Headline {
   const title = say`${leader} wins the election for term ${moment.termOf(leader)}`;
   const transition = moment.recording.transitions.last(leader, moment.event, ({ after }) => after.role === "leader");
   const ending = transition && leadershipEndBefore(moment.recording, transition);
   return { title, ...(ending && { detail: say`${ending.text}.` }) };
 }
 
-function underLeader(moment: Moment, leader: TraceNodeId): Headline {
+function leaderHeadline(moment: Moment, leader: TraceNodeId): Headline {
   const { voters, view } = moment;
-  const reach = moment.reachOf(leader);
+  const reach = moment.reachableVoters(leader);
   const isReported = moment.replica(leader).term !== undefined;
   const leads = isReported ? "leads" : "acts as the leader";
   const detail =
     oldLeaderDetail(moment, leader) ?? cutOffDetail(moment, { leader, reach }) ?? entryDetail(moment, leader);
   const withDetail = (title: Phrase): Headline => ({ title, ...(detail && { detail }) });
-  if (!canDecide(view, reach, leader)) {
+  if (!formsQuorum(view, reach, leader)) {
     const few = reach.length === 1 ? "no other member" : `only ${reach.length} of ${voters.length} members`;
     return withDetail(say`${leader} ${leads}, but reaches ${few}: no write can commit.`);
   }
@@ -107,11 +107,11 @@ function underLeader(moment: Moment, leader: TraceNodeId): Headline {
   }
   if (reach.length === voters.length)
     return withDetail(say`${leader} ${leads}, and reaches all ${voters.length} members.`);
-  const so = isReported ? "so writes still commit" : "which is enough for writes";
-  return withDetail(say`${leader} ${leads}. It reaches ${reach.length} of ${voters.length} members, ${so}.`);
+  const consequence = isReported ? "so writes still commit" : "which is enough for writes";
+  return withDetail(say`${leader} ${leads}. It reaches ${reach.length} of ${voters.length} members, ${consequence}.`);
 }
 
-/** The first uncommitted entry, if it is older than LONG_MS. */
+/** The first uncommitted entry, if it is older than SLOW_COMMIT_MS. */
 function waitingEntry(
   { recording, view, at }: Moment,
   leader: TraceNodeId,
@@ -121,7 +121,7 @@ function waitingEntry(
   const origin = entry && recording.entries.origin(entry);
   if (entry === undefined || origin === undefined) return undefined;
   const ms = at - recording.event(origin.event).at;
-  return ms < LONG_MS ? undefined : { entry, ms };
+  return ms < SLOW_COMMIT_MS ? undefined : { entry, ms };
 }
 
 /** A leader of an earlier term that hasn't heard of the new one. */
@@ -142,9 +142,9 @@ function cutOffDetail(
   const since = recording.partitions.at(at)?.from;
   if (since === undefined) return undefined;
   // The smaller side is the one that is cut off.
-  const off = canDecide(view, reach, leader) ? missing : reach;
-  const cut = say`${listText(off)} ${off.length === 1 ? "has" : "have"} been cut off since ${seconds(since)}.`;
-  const lost = off === missing ? replacedEntry(view, { leader, missing }) : undefined;
+  const isolated = formsQuorum(view, reach, leader) ? missing : reach;
+  const cut = say`${listText(isolated)} ${isolated.length === 1 ? "has" : "have"} been cut off since ${seconds(since)}.`;
+  const lost = isolated === missing ? replacedEntry(view, { leader, missing }) : undefined;
   if (lost === undefined || recording.entries.commitOf(lost.entry.index)?.term === lost.entry.term) return cut;
   return say`${cut} The newest entry of ${lost.replica}, ${entryName(lost.entry)}, never committed: ${leader} has another one in its place.`;
 }
@@ -163,8 +163,8 @@ function replacedEntry(
   const log = replicas[leader]?.log;
   for (const replica of missing) {
     const entry = replicas[replica]?.log?.entries.at(-1);
-    const ofLeader = entry && log?.entries[entry.index - log.snapshotIndex - 1];
-    if (entry !== undefined && ofLeader !== undefined && ofLeader.term !== entry.term) return { replica, entry };
+    const leaderEntry = entry && log?.entries[entry.index - log.snapshotIndex - 1];
+    if (entry !== undefined && leaderEntry !== undefined && leaderEntry.term !== entry.term) return { replica, entry };
   }
   return undefined;
 }
@@ -176,7 +176,7 @@ function entryDetail({ view, voters }: Moment, leader: TraceNodeId): Phrase | un
   if (next === undefined) return undefined;
   const holders = holdersOf(view, next).filter((id) => voters.includes(id));
   const copies = say`${capitalized(entryName(next))} is on ${holders.length} of ${voters.length} disks`;
-  if (!canDecide(view, holders, leader)) return say`${copies}, and commits when a majority has it.`;
+  if (!formsQuorum(view, holders, leader)) return say`${copies}, and commits when a majority has it.`;
   if (term !== undefined && next.term < term)
     return say`${copies}. It is from term ${next.term}, so it commits with the first entry of term ${term}.`;
   return say`${copies}: a majority has it.`;
@@ -189,27 +189,27 @@ function capitalized([first, ...rest]: Phrase): Phrase {
     : [...(first ? [first] : []), ...rest];
 }
 
-function withoutLeader(moment: Moment): Headline {
+function leaderlessHeadline(moment: Moment): Headline {
   const { recording, event, voters } = moment;
-  if (recording.transitions.all.length === 0) return withoutRoles(recording, event);
+  if (recording.transitions.all.length === 0) return messagesOnlyHeadline(recording, event);
   const ending = leadershipEndOf(recording, { event: event + 1, at: moment.at });
   const isReported = Object.values(moment.view.replicas).some(({ term }) => term !== undefined);
   if (!isReported)
     return { title: say`No member acts as the leader.`, ...(ending && { detail: say`${ending.text}.` }) };
   const wait = say`Writes wait until a new leader is elected.`;
   const detail = ending === undefined ? wait : say`${ending.text}. ${wait}`;
-  const living = voters.filter((id) => moment.replica(id).status === "up");
-  const most = majoritySize(voters.length);
-  if (living.length < most) {
+  const running = voters.filter((id) => moment.replica(id).status === "up");
+  const majority = majoritySize(voters.length);
+  if (running.length < majority) {
     return {
-      title: say`No leader: only ${living.length} of ${voters.length} members are up, and ${most} are needed to elect a leader.`,
+      title: say`No leader: only ${running.length} of ${voters.length} members are up, and ${majority} are needed to elect a leader.`,
     };
   }
-  return { title: say`No leader. ${campaignWords(moment)}`, detail };
+  return { title: say`No leader. ${campaignText(moment)}`, detail };
 }
 
 /** The headline for a trace that reports no roles, taken from its messages. */
-function withoutRoles(recording: Recording, event: number): Headline {
+function messagesOnlyHeadline(recording: Recording, event: number): Headline {
   const acting = actingLeader(recording, event);
   const title =
     acting === undefined
@@ -218,7 +218,7 @@ function withoutRoles(recording: Recording, event: number): Headline {
   return { title, detail: HOW_TO_REPORT_STATE };
 }
 
-function campaignWords(moment: Moment): string {
+function campaignText(moment: Moment): string {
   const candidates = moment.withRole("candidate");
   const [first] = moment.withRole("pre-candidate");
   if (candidates.length > 1) return `${listText(candidates)} compete for the votes.`;

@@ -26,20 +26,28 @@ export function legalOrder(recording: Recording, key?: string): OrderSummary | u
 
 function summarizeOrder(operations: readonly TracedOperation[]): OrderSummary | undefined {
   // The operation that each line of the history invokes.
-  const begun = new Map<number, TracedOperation>();
-  const history = readTraceHistory(historyText(operations, begun));
+  const operationsByLine = new Map<number, TracedOperation>();
+  const history = readTraceHistory(historyText(operations, operationsByLine));
   if (history.kind !== "history") return undefined;
   const result = checkRecorded(history.history, { stepsMax: STEPS_MAX });
   if (result.verdict !== "not-linearizable") return undefined;
   const [violation] = result.violations.toSorted((one, other) => one.blocked.line - other.blocked.line);
-  const misfit = violation === undefined ? undefined : begun.get(violation.blocked.line);
-  if (violation === undefined || misfit === undefined) return undefined;
-  const before = violation.prefix.flatMap(({ operation }) => begun.get(operation.line) ?? []).slice(-SHOWN_MAX);
-  return { operations: before.map(named), misfit: named(misfit), reason: whyMisfit(operations, misfit) };
+  const blocked = violation === undefined ? undefined : operationsByLine.get(violation.blocked.line);
+  if (violation === undefined || blocked === undefined) return undefined;
+  const before = violation.prefix
+    .flatMap(({ operation }) => operationsByLine.get(operation.line) ?? [])
+    .slice(-SHOWN_MAX);
+  return {
+    operations: before.map(labelOperation),
+    misfit: labelOperation(blocked),
+    reason: whyBlocked(operations, blocked),
+  };
 }
 
-/** Serializes the operations as a trace for the checker, and records the line of each invocation in `begun`. */
-function historyText(operations: readonly TracedOperation[], begun: Map<number, TracedOperation>): string {
+/**
+ * Serializes the operations as a trace for the checker, and records the line of each invocation in `operationsByLine`.
+ */
+function historyText(operations: readonly TracedOperation[], operationsByLine: Map<number, TracedOperation>): string {
   const events = operations
     .flatMap((operation) => [
       { event: operation.event, operation, line: operation.invoked },
@@ -48,27 +56,28 @@ function historyText(operations: readonly TracedOperation[], begun: Map<number, 
         : [{ event: operation.returnedEvent, operation: undefined, line: operation.returned }]),
     ])
     .toSorted((one, other) => one.event - other.event);
-  for (const [place, { operation }] of events.entries()) if (operation !== undefined) begun.set(place + 2, operation);
+  for (const [index, { operation }] of events.entries())
+    if (operation !== undefined) operationsByLine.set(index + 2, operation);
   const run = { type: "run", at: 0, format: TRACE_FORMAT, version: TRACE_VERSION };
   return [run, ...events.map(({ line }) => line)].map((line) => JSON.stringify(line)).join("\n");
 }
 
 /** "c1 get v1", with the value that was written or read. */
-function named({ invoked, returned }: TracedOperation): OrderSummary["misfit"] {
+function labelOperation({ invoked, returned }: TracedOperation): OrderSummary["misfit"] {
   const { client, name, value, operation } = invoked;
   const result = value ?? returned?.value;
   return { operation, text: say`${client} ${name} ${shortened(valueText(result))}` };
 }
 
 /** A short proof, if there is one: a newer value had been written before the read began. */
-function whyMisfit(operations: readonly TracedOperation[], misfit: TracedOperation): OrderSummary["reason"] {
-  const { invoked, returned } = misfit;
+function whyBlocked(operations: readonly TracedOperation[], blocked: TracedOperation): OrderSummary["reason"] {
+  const { invoked, returned } = blocked;
   const earlier = operations.filter(
     (each) =>
       each.invoked.key === invoked.key &&
       each.returned?.outcome === "ok" &&
       each.returned.at < invoked.at &&
-      each !== misfit,
+      each !== blocked,
   );
   const source = operations.find(
     (each) =>
@@ -80,7 +89,7 @@ function whyMisfit(operations: readonly TracedOperation[], misfit: TracedOperati
         courseNameOf(each) === "put" && (source?.returned === undefined || each.invoked.at > source.returned.at),
     )
     .at(-1);
-  if (courseNameOf(misfit) !== "get" || newer === undefined)
+  if (courseNameOf(blocked) !== "get" || newer === undefined)
     return say`cannot be placed between its call and its return`;
   return say`cannot be placed: ${valueText(newer.invoked.value)} was written before`;
 }

@@ -19,10 +19,10 @@ export interface NarrationLine {
 }
 
 /** Equal actions of several replicas within this time are merged into one line. */
-const TOGETHER_MS = 100;
+const MERGE_WINDOW_MS = 100;
 
 /** In a longer message, only the last entries are likely to be new. */
-const CARRIED_MAX = 20;
+const RECENT_ENTRIES_MAX = 20;
 
 /** A line that further replicas may still join. */
 interface Draft {
@@ -53,9 +53,9 @@ export function narrate(
   for (let number = from; number <= to; number++) {
     const event = recording.event(number);
     for (const { key, name, text, isMinor = false, role } of narrateEvent(recording, event, number)) {
-      const same = key === undefined || role === "begins" ? undefined : latest.get(key);
-      if (same !== undefined && event.at - same.at <= TOGETHER_MS) {
-        if (name !== undefined && !same.names.includes(name)) same.names.push(name);
+      const existing = key === undefined || role === "begins" ? undefined : latest.get(key);
+      if (existing !== undefined && event.at - existing.at <= MERGE_WINDOW_MS) {
+        if (name !== undefined && !existing.names.includes(name)) existing.names.push(name);
         continue;
       }
       if (role === "adds") continue;
@@ -126,9 +126,9 @@ function stateLines(recording: Recording, event: StateEvent, number: number): re
   for (const change of log) {
     if (change.kind !== "append" || change.entries.length === 0) continue;
     // If a bug elects a second leader in the same term, its new entries reuse the index and term of known entries.
-    const { role: now, term } = recording.transitions.roleStateAfter(replica, number);
+    const { role: currentRole, term } = recording.transitions.roleStateAfter(replica, number);
     const own = change.entries.filter(
-      (entry) => recording.entries.origin(entry)?.event === number || (now === "leader" && entry.term === term),
+      (entry) => recording.entries.origin(entry)?.event === number || (currentRole === "leader" && entry.term === term),
     );
     const [first] = change.entries;
     if (own.length > 0) {
@@ -180,7 +180,7 @@ function roleLines(recording: Recording, { replica, role, term }: StateEvent, nu
 function sendLines(recording: Recording, event: SendEvent): readonly Line[] {
   const { from, to, term } = event;
   const { kind, isAnswer, isYes } = recording.meaningOf(event);
-  if (kind === "append" && !isAnswer) return carriedLines(recording, event);
+  if (kind === "append" && !isAnswer) return sentEntryLines(recording, event);
   if (kind === "vote" && !isAnswer) {
     return [
       { key: `ask:${from}:${term}`, name: to, text: (names) => say`${from} asks ${listText(names)} for their votes` },
@@ -198,14 +198,14 @@ function sendLines(recording: Recording, event: SendEvent): readonly Line[] {
 }
 
 /** Adds the receiver to the lines that announced the entries in this message. */
-function carriedLines({ messages }: Recording, { id, at, from, to, summary = "" }: SendEvent): readonly Line[] {
+function sentEntryLines({ messages }: Recording, { id, at, from, to, summary = "" }: SendEvent): readonly Line[] {
   const row = messages.rowOf(id) ?? 0;
-  const isStopped = messages.outcome.values[row] === OUTCOME.lost && messages.endedAt.values[row] === at;
+  const isDroppedAtOnce = messages.outcome.values[row] === OUTCOME.lost && messages.endedAt.values[row] === at;
   const { first, last } = /entries (?<first>\d+)\.\.(?<last>\d+)/.exec(summary)?.groups ?? {};
-  if (isStopped || first === undefined || last === undefined) return [];
-  const count = Math.min(Number(last) - Number(first) + 1, CARRIED_MAX);
-  return Array.from({ length: count }, (_, place): Line => {
-    return { key: `append:${from}:${Number(last) - place}`, name: to, role: "adds", text: () => [] };
+  if (isDroppedAtOnce || first === undefined || last === undefined) return [];
+  const count = Math.min(Number(last) - Number(first) + 1, RECENT_ENTRIES_MAX);
+  return Array.from({ length: count }, (_, offset): Line => {
+    return { key: `append:${from}:${Number(last) - offset}`, name: to, role: "adds", text: () => [] };
   });
 }
 

@@ -6,17 +6,19 @@ import { code, say, strong } from "./text/phrase.ts";
 import { durationText } from "./text/words.ts";
 
 /** At most this many moments of each kind are listed. */
-const KIND_MAX = 4;
+const PER_KIND_MAX = 4;
 
 /** Lists periods with no leader or several leaders, the slowest response, and violations, in chronological order. */
 export function notableMoments(recording: Recording): readonly NarrationLine[] {
   const periods = leaderPeriods(recording);
-  const led = periods.findIndex(({ leaders }) => leaders.length > 0);
-  const none = periods.filter(({ leaders }, place) => leaders.length === 0 && place > led && led >= 0);
-  const several = periods.filter(({ leaders }) => leaders.length > 1);
+  const firstWithLeader = periods.findIndex(({ leaders }) => leaders.length > 0);
+  const leaderless = periods.filter(
+    ({ leaders }, index) => leaders.length === 0 && index > firstWithLeader && firstWithLeader >= 0,
+  );
+  const multiLeader = periods.filter(({ leaders }) => leaders.length > 1);
   const found = [
-    ...longest(none).map((period) => withoutLeader(periods, period)),
-    ...longest(several).map(withLeaders),
+    ...longest(leaderless).map((period) => leaderlessLine(periods, period)),
+    ...longest(multiLeader).map(multiLeaderLine),
     ...slowestAnswer(recording),
     ...violations(recording),
   ];
@@ -51,24 +53,25 @@ function leaderPeriods({ transitions, endMs }: Recording): readonly Period[] {
 }
 
 function longest(periods: readonly Period[]): readonly Period[] {
-  return periods.toSorted((one, other) => other.to - other.from - (one.to - one.from)).slice(0, KIND_MAX);
+  return periods.toSorted((one, other) => other.to - other.from - (one.to - one.from)).slice(0, PER_KIND_MAX);
 }
 
-function withoutLeader(periods: readonly Period[], period: Period): NarrationLine {
+function leaderlessLine(periods: readonly Period[], period: Period): NarrationLine {
   const { event, from, to } = period;
   const [next] = periods[periods.indexOf(period) + 1]?.leaders ?? [];
-  const then = next === undefined ? say`, until the end` : say`, then ${next.replica} leads${termOf(next, " term ")}`;
+  const then =
+    next === undefined ? say`, until the end` : say`, then ${next.replica} leads${termSuffix(next, " term ")}`;
   return { event, at: from, text: say`${strong("No leader")} for ${durationText(to - from)}${then}` };
 }
 
-function withLeaders({ event, from, to, leaders }: Period): NarrationLine {
-  const names = leaders.map((leader) => `${leader.replica}${termOf(leader, " in term ")}`).join(", ");
+function multiLeaderLine({ event, from, to, leaders }: Period): NarrationLine {
+  const names = leaders.map((leader) => `${leader.replica}${termSuffix(leader, " in term ")}`).join(", ");
   const title = leaders.length === 2 ? "Two leaders" : `${leaders.length} leaders`;
   return { event, at: from, text: say`${strong(title)} for ${durationText(to - from)}: ${names}` };
 }
 
-function termOf({ term }: Leader, words: string): string {
-  return term === undefined ? "" : `${words}${term}`;
+function termSuffix({ term }: Leader, prefix: string): string {
+  return term === undefined ? "" : `${prefix}${term}`;
 }
 
 function slowestAnswer({ operations }: Recording): readonly NarrationLine[] {
@@ -84,7 +87,7 @@ function slowestAnswer({ operations }: Recording): readonly NarrationLine[] {
 }
 
 function violations(recording: Recording): readonly NarrationLine[] {
-  return recording.violations.slice(0, KIND_MAX).map(({ event, violation }) => ({
+  return recording.violations.slice(0, PER_KIND_MAX).map(({ event, violation }) => ({
     event,
     at: violation.at,
     text: say`${strong(`Rule broken: ${violation.rule}`)}`,

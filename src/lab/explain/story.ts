@@ -9,19 +9,19 @@ import { violationStory } from "./violation/violation-story.ts";
 
 /** Explains a failed run. Returns undefined if no failure was found. */
 export function story(recording: Recording): Story | undefined {
-  const found = recording.isOfCourse
+  const found = recording.isCourseRun
     ? courseStory(recording)
     : (violationStory(recording) ?? wrongAnswerStory(recording));
   if (found === undefined || recording.transitions.all.some(({ after }) => after.term !== undefined)) return found;
-  return { ...found, toSeeMore: TO_SEE_MORE };
+  return { ...found, toSeeMore: STATE_REPORTING_HINT };
 }
 
 /** Explains the first non-linearizable response, for traces whose producer does not check linearizability. */
 function wrongAnswerStory(recording: Recording): Story | undefined {
   const { run, operations } = recording;
-  if (run?.producer === SIMULATOR || operations.all.length > CHECKED_MAX) return undefined;
-  const misfit = legalOrder(recording)?.misfit;
-  const { returned, returnedEvent } = (misfit && operations.of(misfit.operation)) ?? {};
+  if (run?.producer === SIMULATOR || operations.all.length > CHECKED_OPERATIONS_MAX) return undefined;
+  const blocked = legalOrder(recording)?.misfit;
+  const { returned, returnedEvent } = (blocked && operations.of(blocked.operation)) ?? {};
   if (returned === undefined || returnedEvent === undefined) return undefined;
   const { at, operation } = returned;
   const detail = "no order of the operations explains all responses";
@@ -55,9 +55,9 @@ function courseStory(recording: Recording): Story | undefined {
 const SIMULATOR = "keelson simulator";
 
 /** Histories with more operations than this aren't checked: it would take too long. */
-const CHECKED_MAX = 5000;
+const CHECKED_OPERATIONS_MAX = 5000;
 
-const TO_SEE_MORE: NonNullable<Story["toSeeMore"]> = {
+const STATE_REPORTING_HINT: NonNullable<Story["toSeeMore"]> = {
   text: say`This trace has only messages. Print a line when the state changes to see logs and commit indexes, too: ${code("docs/reference/trace-format.md")}.`,
   program: 'print(json.dumps({"keelson": "state", "role": role, "term": term}), file=sys.stderr, flush=True)',
 };

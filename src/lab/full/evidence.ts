@@ -7,15 +7,15 @@ import type { CallOptions, GetOptions, RpcCode, WatchOptions } from "../../clien
 import type { TransactionOutput, TransactionStep } from "../checker/index.ts";
 import type { SeenEvent } from "./judges/events.ts";
 import type { LeasedKey } from "./judges/leases.ts";
-import type { AreaAccess, RunUser } from "./users.ts";
+import type { PrefixAccess, RunUser } from "./users.ts";
 
 /** One call of a key-value method of the client, with all its retries. */
 export interface RecordedCall {
   readonly app: string;
   readonly user: RunUser;
   readonly name: string;
-  readonly access: AreaAccess;
-  readonly mark: string;
+  readonly access: PrefixAccess;
+  readonly uniqueValue: string;
   readonly invokedAt: number;
   /** The call's effect, as far as the caller knows. Empty for a read that need not be linearizable. */
   steps: readonly TransactionStep[];
@@ -44,7 +44,7 @@ export interface FailedCall extends Omit<CallRefusal, "type"> {
   readonly path: string;
   readonly kind: CallOptions["kind"];
   /** Whether the client has credentials, so that the call may include authentication requests. */
-  readonly signsIn: boolean;
+  readonly hasCredentials: boolean;
   /** Infinity if the calling process may be paused. */
   readonly timeoutMs: number;
   readonly invokedAt: number;
@@ -58,7 +58,7 @@ export interface RegisterCall {
   /** The value of the bit before the call, if the response reveals it. */
   readonly found?: boolean | undefined;
   /** The value that the call writes, or undefined for a read. */
-  readonly leaves?: boolean | undefined;
+  readonly newValue?: boolean | undefined;
   readonly invokedAt: number;
   /** The time of the response, or undefined if the outcome is unknown. */
   readonly at?: number;
@@ -96,7 +96,7 @@ export interface RangeReading {
   /** An upper bound on the revision, used if `revision` is undefined. */
   readonly notAfter?: number | undefined;
   /** If true, only lock or election contenders count among the keys under the query's prefix. */
-  readonly isOfQueue?: boolean;
+  readonly onlyContenders?: boolean;
   /** Only the fields that are present are checked. */
   readonly kvs: readonly Partial<SeenKey>[];
   readonly count?: number;
@@ -115,13 +115,13 @@ export interface RecordedWatch {
   /** The revision up to which the watcher was told that it had received all events. */
   progress?: number;
   /** For a watcher that depends on a temporarily granted role, the time at which each value arrived. */
-  readonly borrowed?: Map<string, number>;
+  readonly arrivalTimes?: Map<string, number>;
   /** The revision in the CompactedError that ended the watch. */
   compactRevision?: number;
 }
 
 /** A result that its caller can predict, because no other caller changes the state behind it. */
-export interface Prediction {
+export interface Expectation {
   readonly subject: string;
   readonly actual: unknown;
   readonly expected: unknown;
@@ -129,7 +129,7 @@ export interface Prediction {
 }
 
 /** An error that neither the request nor the faults of the run explain. */
-export interface StrayError {
+export interface UnexplainedError {
   readonly text: string;
   readonly at: number;
 }
@@ -150,7 +150,7 @@ export interface FenceSighting {
  * A period in which the user bob may have had ann's role. It starts when the grant is invoked, and ends when the
  * revocation returns.
  */
-export interface RoleLoan {
+export interface TemporaryGrant {
   readonly from: number;
   until: number;
 }
@@ -179,7 +179,7 @@ export interface JobCall {
   /** Whether the call settled in a run without faults, with its client still open. This includes cancelled calls. */
   isUndisturbed: boolean;
   /** Whether the call's result guarantees that the job's key exists. */
-  owesRecord: boolean;
+  mustBeRecorded: boolean;
 }
 
 /** A write to a key that may have a TTL. Its `value`, or the `delta` of an increment, is unique among all writes. */
@@ -238,16 +238,16 @@ export class RunEvidence {
   readonly leasedKeys: LeasedKey[] = [];
   readonly audits: AccountAudit[] = [];
   readonly jobs: JobCall[] = [];
-  readonly predictions: Prediction[] = [];
-  readonly strayErrors: StrayError[] = [];
-  readonly loans: RoleLoan[] = [];
+  readonly expectations: Expectation[] = [];
+  readonly unexplainedErrors: UnexplainedError[] = [];
+  readonly temporaryGrants: TemporaryGrant[] = [];
   readonly unauthorizedCalls: UnauthorizedCall[] = [];
   /** For each activity that must recover after the faults, the start time of its latest successful request. */
-  readonly servedAt = new Map<string, number>();
+  readonly lastSuccessAt = new Map<string, number>();
   /** The highest revision that the operator has asked to compact. */
   compactedAtMost = 0;
   /** The highest revision in any write response. */
-  acknowledged = 1;
+  acknowledgedRevision = 1;
   /** The revision at which authentication was enabled, or undefined if the run does not use authentication. */
   authRevision: number | undefined;
 
@@ -257,7 +257,7 @@ export class RunEvidence {
   }
 
   /** A linearizable read that begins now must show at least this revision. */
-  get known(): number {
-    return Math.max(this.revision, this.acknowledged);
+  get latestKnownRevision(): number {
+    return Math.max(this.revision, this.acknowledgedRevision);
   }
 }

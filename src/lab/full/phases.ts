@@ -15,21 +15,21 @@ import { startApp } from "./workloads/app.ts";
 import { contendFor } from "./workloads/contention.ts";
 import { inflictFaults } from "./workloads/faults.ts";
 import { raceReadsWithWrites } from "./workloads/fresh-reads.ts";
-import { DRAWN_TTL_SECONDS_MAX, putDataUnderNames } from "./workloads/leases.ts";
+import { putUnrelatedKeys, RANDOM_TTL_SECONDS_MAX } from "./workloads/leases.ts";
 import { operate } from "./workloads/operator.ts";
 import { REGISTERS } from "./workloads/registers.ts";
 import { RELEASED_PREFIX, releaseDuringFaults } from "./workloads/released-locks.ts";
 import { replaceMembers } from "./workloads/replacements.ts";
 import { holdOnFailingLink } from "./workloads/stranded.ts";
 import { runUnauthorizedCalls, tryUnauthorizedRpcs, useExpiredToken } from "./workloads/unauthorized-calls.ts";
-import { witness } from "./workloads/watches.ts";
+import { recordHistory } from "./workloads/watches.ts";
 import { putWideBatch } from "./workloads/wide-batch.ts";
 
 /**
  * The time within which service must resume. It allows the longest request timeout for a call that was just sent, and
  * the same time again for an election, authentication and the next write.
  */
-const SERVICE_MS = 20_000;
+const RECOVERY_MS = 20_000;
 const SECRET = "for root only";
 const POLL_MS = 50;
 const RELEASES = "the release of locks";
@@ -57,7 +57,7 @@ export async function runPhases(stage: RunStage): Promise<void> {
 
 async function setUp(stage: RunStage): Promise<void> {
   await using client = stage.connect("root");
-  await putDataUnderNames(stage, client);
+  await putUnrelatedKeys(stage, client);
   if (stage.plan.register !== undefined) await REGISTERS[stage.plan.register].prepare?.(client);
   const { header } = await client.put(SECRET_KEY, SECRET);
   if (!stage.plan.hasAuth) return;
@@ -69,18 +69,18 @@ function startWorkloads(stage: RunStage): void {
   const { run, plan } = stage;
   stage.phase = "faults";
   const { tokenTtlMs, register, shortage } = plan;
-  witness(stage).catch((error) => run.fail(error));
+  recordHistory(stage).catch((error) => run.fail(error));
   stage.start("the operator", () => operate(stage));
   if (plan.hasAdmin)
     run.spawn({ name: "admin", kind: "test", boot: () => stage.start("the admin", () => administer(stage)) });
   if (plan.hasFreshReads) stage.start("the fresh reads", () => raceReadsWithWrites(stage));
   if (plan.hasFailingLink) stage.start("the lease behind a failing link", () => holdOnFailingLink(stage));
   if (plan.hasReleasedLocks) stage.start(RELEASES, () => releaseDuringFaults(stage));
-  if (plan.hasWideBatch) stage.start("the wide batch", () => stage.unlessFailed(putWideBatch(stage)));
+  if (plan.hasWideBatch) stage.start("the wide batch", () => stage.tryCall(putWideBatch(stage)));
   if (register !== undefined) stage.start(`the contention for a ${register}`, () => contendFor(stage, register));
   if (shortage !== undefined && shortage !== "proposals") stage.start("the alarm", () => raiseAlarm(stage));
   if (tokenTtlMs !== undefined)
-    stage.start("the expired token", () => stage.unlessFailed(useExpiredToken(stage, tokenTtlMs)));
+    stage.start("the expired token", () => stage.tryCall(useExpiredToken(stage, tokenTtlMs)));
   stage.start(REPLACEMENTS, () => replaceMembers(stage));
   if (plan.hasAuth) stage.start("the unauthorized calls", () => runUnauthorizedCalls(stage));
   for (const app of plan.apps) startApp(stage, app);
@@ -89,10 +89,10 @@ function startWorkloads(stage: RunStage): void {
 async function recover(stage: RunStage): Promise<void> {
   const { run, unfinished, counts } = stage;
   stage.phase = "recovery";
-  await requireService(stage, "service returns after the last fault");
+  await requireRecovery(stage, "service returns after the last fault");
   await requireWithin(stage, {
     rule: "a released lock becomes free",
-    ms: SERVICE_MS,
+    ms: RECOVERY_MS,
     pending: () =>
       unfinished.has(RELEASES)
         ? [RELEASES]
@@ -100,13 +100,13 @@ async function recover(stage: RunStage): Promise<void> {
   });
   await requireWithin(stage, {
     rule: "a change of members ends",
-    ms: 2 * SERVICE_MS,
+    ms: 2 * RECOVERY_MS,
     pending: () => [...unfinished].filter((name) => name === REPLACEMENTS),
   });
   if (!stage.plan.hasHang || run.members.length < 3) return;
   const hung = run.random("hang").pick(run.members);
   const resume = run.processes.find(({ name }) => name === hung)?.incarnation.pause();
-  await requireService(stage, "clients leave a hung member");
+  await requireRecovery(stage, "clients leave a hung member");
   counts["hung members left"]++;
   resume?.();
 }
@@ -114,19 +114,19 @@ async function recover(stage: RunStage): Promise<void> {
 async function end(stage: RunStage): Promise<void> {
   const { run, evidence, unfinished } = stage;
   stage.phase = "end";
-  await requireWithin(stage, { rule: "every call ends", ms: 2 * SERVICE_MS, pending: () => [...unfinished] });
+  await requireWithin(stage, { rule: "every call ends", ms: 2 * RECOVERY_MS, pending: () => [...unfinished] });
   await requireWithin(stage, {
     rule: "a lease that isn't renewed ends",
-    ms: DRAWN_TTL_SECONDS_MAX * 1000 + SERVICE_MS,
+    ms: RANDOM_TTL_SECONDS_MAX * 1000 + RECOVERY_MS,
     pending: () => keysWithLease(evidence.log).filter((key) => key.startsWith(LEASED_PREFIX)),
   });
   const revision = Math.max(...(await Promise.all(run.members.map((member) => readStore(stage, member)))));
   await requireWithin(stage, {
     rule: "a watcher catches up",
-    ms: SERVICE_MS,
+    ms: RECOVERY_MS,
     pending: () => (evidence.revision < revision ? [`revision ${revision} to reach the watcher on all keys`] : []),
   });
-  if (stage.plan.hasAuth) await stage.unlessFailed(endAuth(stage));
+  if (stage.plan.hasAuth) await stage.tryCall(disableAuth(stage));
 }
 
 function keysWithLease(log: RunEvidence["log"]): readonly string[] {
@@ -136,10 +136,10 @@ function keysWithLease(log: RunEvidence["log"]): readonly string[] {
 
 /** Reads all keys from one member, and returns the store's revision. */
 async function readStore(stage: RunStage, member: string): Promise<number> {
-  await using client = stage.connect("root", { members: [member], requestTimeoutMs: SERVICE_MS });
-  const { known: notBefore } = stage.evidence;
-  const deadline = stage.run.nowMs + SERVICE_MS;
-  const read = () => stage.unlessFailed(client.get("", { fromKey: true }));
+  await using client = stage.connect("root", { members: [member], requestTimeoutMs: RECOVERY_MS });
+  const { latestKnownRevision: notBefore } = stage.evidence;
+  const deadline = stage.run.nowMs + RECOVERY_MS;
+  const read = () => stage.tryCall(client.get("", { fromKey: true }));
   let result = await read();
   // The alarm may have been raised late.
   while (result === undefined && stage.plan.shortage === "CORRUPT" && stage.run.nowMs < deadline) {
@@ -149,35 +149,35 @@ async function readStore(stage: RunStage, member: string): Promise<number> {
   if (result === undefined) throw new LivenessViolation("every member serves again", `${member} did not serve a read`);
   const { revision, memberId, raftTerm } = result.header;
   noteRange(stage, { reader: `a client of ${member}`, query: { key: "", prefix: true }, revision, notBefore }, result);
-  stage.predict(`the id in a header of ${member}`, memberId, stage.run.cluster.member(member).id);
-  stage.predict(`whether a header of ${member} has a term`, raftTerm > 0, true);
+  stage.expectEqual(`the id in a header of ${member}`, memberId, stage.run.cluster.member(member).id);
+  stage.expectEqual(`whether a header of ${member} has a term`, raftTerm > 0, true);
   return revision;
 }
 
 /** Disables authentication, and checks that a client still works although members now reject its token. */
-async function endAuth(stage: RunStage): Promise<void> {
+async function disableAuth(stage: RunStage): Promise<void> {
   await tryUnauthorizedRpcs(stage, stage.run.random("last member").pick(stage.run.members));
   if (!stage.plan.hasAdmin) return;
   await using client = stage.connect("root");
   await client.auth.disable();
-  stage.predict("the secret without authentication", (await client.getKey(SECRET_KEY))?.text, SECRET);
+  stage.expectEqual("the secret without authentication", (await client.getKey(SECRET_KEY))?.text, SECRET);
 }
 
 /** Waits until every activity has completed a request that started after this call. */
-function requireService(stage: RunStage, rule: FullRule): Promise<void> {
+function requireRecovery(stage: RunStage, rule: FullRule): Promise<void> {
   const since = stage.run.nowMs;
-  const pending = () => [...stage.evidence.servedAt].filter(([, at]) => at < since).map(([name]) => name);
-  return requireWithin(stage, { rule, ms: SERVICE_MS, pending });
+  const pending = () => [...stage.evidence.lastSuccessAt].filter(([, at]) => at < since).map(([name]) => name);
+  return requireWithin(stage, { rule, ms: RECOVERY_MS, pending });
 }
 
-interface Bound {
+interface LivenessBound {
   readonly rule: FullRule;
   readonly ms: number;
   /** Lists the conditions that are not met yet. */
   readonly pending: () => readonly string[];
 }
 
-async function requireWithin({ run }: RunStage, { rule, ms, pending }: Bound): Promise<void> {
+async function requireWithin({ run }: RunStage, { rule, ms, pending }: LivenessBound): Promise<void> {
   const deadline = run.nowMs + ms;
   while (pending().length > 0) {
     if (run.nowMs + POLL_MS >= deadline) {

@@ -8,7 +8,7 @@ import type { SeedOptions } from "../engine/index.ts";
 import type { RunUser } from "./users.ts";
 
 /** The activities that apps run in addition to key-value calls, and the probability that a seed includes each. */
-const CHANCES = {
+const ACTIVITY_CHANCES = {
   watch: 0.45,
   stream: 0.15,
   batch: 0.1,
@@ -25,16 +25,16 @@ const CHANCES = {
   recipes: 0.12,
 };
 /** These activities are checked most strictly without faults, so every fault-free seed includes them. */
-const CALM_ACTIVITIES: readonly SideActivity[] = ["expiry", "recipes"];
+const FAULT_FREE_ACTIVITIES: readonly SideActivity[] = ["expiry", "recipes"];
 /** The probability that an app joins an activity of its seed. It is high so that apps contend with each other. */
-const PARTICIPATION = 0.75;
-export type SideActivity = keyof typeof CHANCES | "mixed calls";
-const SIDE_ACTIVITIES = Object.keys(CHANCES) as readonly (keyof typeof CHANCES)[];
+const PARTICIPATION_CHANCE = 0.75;
+export type SideActivity = keyof typeof ACTIVITY_CHANCES | "mixed calls";
+const SIDE_ACTIVITIES = Object.keys(ACTIVITY_CHANCES) as readonly (keyof typeof ACTIVITY_CHANCES)[];
 
-const OPEN_REGISTERS = ["key", "lease", "user", "role", "learner"] as const;
+const BASIC_REGISTERS = ["key", "lease", "user", "role", "learner"] as const;
 /** These need authentication. */
-const GUEST_REGISTERS = ["password", "root role", "read permission", "write permission"] as const;
-export type RegisterName = (typeof OPEN_REGISTERS | typeof GUEST_REGISTERS)[number];
+const AUTH_REGISTERS = ["password", "root role", "read permission", "write permission"] as const;
+export type RegisterName = (typeof BASIC_REGISTERS | typeof AUTH_REGISTERS)[number];
 
 /** The reasons why members temporarily reject valid writes: a full queue, a full store, or an operator's alarm. */
 const SHORTAGES = ["proposals", "quota", "NOSPACE", "CORRUPT"] as const;
@@ -61,7 +61,7 @@ export interface RunPlan {
    * The run has no faults, leader changes, membership changes or token key rotations. No call may then fail, and no
    * lease may be lost.
    */
-  readonly isCalm: boolean;
+  readonly isFaultFree: boolean;
   /** The only faults are member restarts and clock jumps. No messages are delayed, so keys must expire on time. */
   readonly hasOnlyRestarts: boolean;
   /** The wall clocks of members differ, and jump. */
@@ -78,13 +78,13 @@ export interface RunPlan {
   readonly callsInFlightMax: number | undefined;
   readonly hasWideBatch: boolean;
   /** The number of unrelated permanent keys under the lock's prefix, and under the election's prefix. */
-  readonly dataUnderNames: number;
+  readonly unrelatedKeyCount: number;
   /** The chance that the connection of a sampled request is reset or stalled. */
   readonly connectionFaultChance: number;
   /** Whether faults are injected into individual peer connections. */
   readonly hasPeerFaults: boolean;
   /** Whether a member receives bursts of calls while a fault is injected into it. */
-  readonly hasVolleys: boolean;
+  readonly hasRequestBursts: boolean;
   readonly shortage: Shortage | undefined;
   /** The register that clients of all members contend for. */
   readonly register: RegisterName | undefined;
@@ -122,27 +122,28 @@ const SMALL_LIMITS: readonly ReplicaLimits[] = [
   { leaseCheckpointMs: 1500 },
 ];
 
-const IMPATIENT = { dialTimeoutMs: 1000, dialKeepAliveTimeMs: 150, dialKeepAliveTimeoutMs: 300 };
-const PATIENT = { dialTimeoutMs: 3000, dialKeepAliveTimeMs: 500, dialKeepAliveTimeoutMs: 700 };
+const SHORT_DIAL_TIMEOUTS = { dialTimeoutMs: 1000, dialKeepAliveTimeMs: 150, dialKeepAliveTimeoutMs: 300 };
+const LONG_DIAL_TIMEOUTS = { dialTimeoutMs: 3000, dialKeepAliveTimeMs: 500, dialKeepAliveTimeoutMs: 700 };
 
 /** Generates the plan for a seed. `size` overrides the randomly chosen number of members. */
-export function drawPlan(seed: string, size: number | undefined): RunPlan {
+export function generatePlan(seed: string, size: number | undefined): RunPlan {
   const random = new Prng(`${seed}/plan`);
-  const drawnSize = random.chance(0.08) ? 5 : 3;
-  const isCalm = random.chance(0.1);
+  const randomSize = random.chance(0.08) ? 5 : 3;
+  const isFaultFree = random.chance(0.1);
   const hasAuth = random.chance(0.5);
-  const replaces = random.chance(0.15) && !isCalm;
+  const replaces = random.chance(0.15) && !isFaultFree;
   const isLarge = random.chance(0.05);
   const tokenTtlMs = hasAuth && random.chance(0.3) ? random.pick([1000, 2500]) : undefined;
-  const shortage = !isCalm && !isLarge && random.chance(0.16) ? random.pick(SHORTAGES) : undefined;
+  const shortage = !isFaultFree && !isLarge && random.chance(0.16) ? random.pick(SHORTAGES) : undefined;
   // Most runs are short, because a new seed finds more bugs than another round does. Only a long round outlasts a
   // member's request timeout.
-  const isLong = !isCalm && random.chance(0.1);
-  const hasOnlyRestarts = !isCalm && !isLong && !replaces && shortage === undefined && random.chance(0.1);
+  const isLong = !isFaultFree && random.chance(0.1);
+  const hasOnlyRestarts = !isFaultFree && !isLong && !replaces && shortage === undefined && random.chance(0.1);
   const activities = SIDE_ACTIVITIES.filter((activity) => {
-    if ((isCalm && CALM_ACTIVITIES.includes(activity)) || (hasOnlyRestarts && activity === "expiry")) return true;
+    if ((isFaultFree && FAULT_FREE_ACTIVITIES.includes(activity)) || (hasOnlyRestarts && activity === "expiry"))
+      return true;
     if (activity === "batch" && (isLarge || shortage !== undefined)) return isLarge;
-    return random.chance(CHANCES[activity] * (isLong ? 0.5 : 1));
+    return random.chance(ACTIVITY_CHANCES[activity] * (isLong ? 0.5 : 1));
   });
   // A lease can't expire within a brief round.
   const holdsLeases = activities.includes("lock") || activities.includes("campaign");
@@ -155,11 +156,11 @@ export function drawPlan(seed: string, size: number | undefined): RunPlan {
   const mixesCalls = new Prng(`${seed}/mixed calls`).chance(0.2);
   return {
     cluster: {
-      size: size ?? drawnSize,
+      size: size ?? randomSize,
       hasSecret: random.chance(0.15),
       config: {
-        replicaLimits: drawReplicaLimits(random, { isLarge, shortage }),
-        electionTimeoutMs: isCalm || random.chance(0.4) ? 1000 : 500,
+        replicaLimits: randomReplicaLimits(random, { isLarge, shortage }),
+        electionTimeoutMs: isFaultFree || random.chance(0.4) ? 1000 : 500,
         corruptCheckMs: random.chance(0.1) ? 2000 : 0,
         // This check rejects membership changes in a leader's first 5 s, so in a short run no change would overlap a
         // fault.
@@ -170,40 +171,40 @@ export function drawPlan(seed: string, size: number | undefined): RunPlan {
       api: {
         ...(random.chance(0.25) && { streamsMax: random.pick([1, 2, 4]) }),
         ...(random.chance(0.2) && { clientMemory: { sharedBytes: 1024 } }),
-        limits: drawLimits(random, tokenTtlMs),
+        limits: randomApiLimits(random, tokenTtlMs),
       },
     },
-    isCalm,
+    isFaultFree,
     hasOnlyRestarts,
     // A token with a TTL carries the wall time of the member that issued it.
     hasClockJumps: tokenTtlMs === undefined && random.chance(hasOnlyRestarts ? 0.8 : 0.25),
     hasAuth,
     tokenTtlMs,
     compacts: random.chance(0.5),
-    hasAdmin: random.chance(isCalm ? 0.6 : 0.12),
+    hasAdmin: random.chance(isFaultFree ? 0.6 : 0.12),
     hasFreshReads: random.chance(0.15),
-    hasFailingLink: !isCalm && !hasOnlyRestarts && random.chance(0.12),
-    hasReleasedLocks: !isCalm && clientRandom.chance(0.3),
+    hasFailingLink: !isFaultFree && !hasOnlyRestarts && random.chance(0.12),
+    hasReleasedLocks: !isFaultFree && clientRandom.chance(0.3),
     callsInFlightMax: clientRandom.chance(0.2) ? clientRandom.pick([2, 4]) : undefined,
     hasWideBatch: shortage === undefined && random.chance(0.025),
     // 40 keys exceed the first page that a contender reads.
-    dataUnderNames: random.pick([0, 0, 0, 1, 3, 40]),
+    unrelatedKeyCount: random.pick([0, 0, 0, 1, 3, 40]),
     connectionFaultChance: random.pick([0, 0.03, 0.1, 0.3]),
     hasPeerFaults: random.chance(0.25),
-    hasVolleys: isLong || shortage === "proposals" || random.chance(0.5),
+    hasRequestBursts: isLong || shortage === "proposals" || random.chance(0.5),
     shortage,
-    register: drawRegister(random, { hasAuth, replaces }),
-    hasHang: !isCalm && !hasOnlyRestarts && random.chance(0.12),
+    register: randomRegister(random, { hasAuth, replaces }),
+    hasHang: !isFaultFree && !hasOnlyRestarts && random.chance(0.12),
     largeBatches: isLarge ? 2 : 0,
-    replacements: replaces ? Math.min(size ?? drawnSize, isLong ? 2 : 1) : 0,
+    replacements: replaces ? Math.min(size ?? randomSize, isLong ? 2 : 1) : 0,
     faultsMs,
     apps: users
-      .map((user, at) => drawApp(random, { name: `app${at + 1}`, user }, activities))
+      .map((user, at) => randomApp(random, { name: `app${at + 1}`, user }, activities))
       .map((app) => (mixesCalls ? { ...app, activities: [...app.activities, "mixed calls"] } : app)),
   };
 }
 
-function drawReplicaLimits(
+function randomReplicaLimits(
   random: Prng,
   { isLarge, shortage }: { readonly isLarge: boolean; readonly shortage: Shortage | undefined },
 ): ReplicaLimits {
@@ -217,18 +218,18 @@ function drawReplicaLimits(
   return Object.assign({}, ...limits);
 }
 
-function drawRegister(
+function randomRegister(
   random: Prng,
   { hasAuth, replaces }: { readonly hasAuth: boolean; readonly replaces: boolean },
 ): RegisterName | undefined {
   if (random.chance(0.55)) return undefined;
-  if (hasAuth && random.chance(0.8)) return random.pick(GUEST_REGISTERS);
-  const register = random.pick(OPEN_REGISTERS);
+  if (hasAuth && random.chance(0.8)) return random.pick(AUTH_REGISTERS);
+  const register = random.pick(BASIC_REGISTERS);
   // A cluster allows only one learner, and a member replacement needs that slot.
   return register === "learner" && replaces ? "lease" : register;
 }
 
-function drawLimits(random: Prng, tokenTtlMs: number | undefined): Partial<ApiOptions> {
+function randomApiLimits(random: Prng, tokenTtlMs: number | undefined): Partial<ApiOptions> {
   return {
     ...(random.chance(0.5) && { progressNotifyMs: 700 }),
     /**
@@ -241,19 +242,23 @@ function drawLimits(random: Prng, tokenTtlMs: number | undefined): Partial<ApiOp
   };
 }
 
-function drawApp(random: Prng, identity: Pick<AppPlan, "name" | "user">, activities: readonly SideActivity[]): AppPlan {
+function randomApp(
+  random: Prng,
+  identity: Pick<AppPlan, "name" | "user">,
+  activities: readonly SideActivity[],
+): AppPlan {
   return {
     ...identity,
     callers: random.chance(0.3) ? 2 : 1,
-    activities: activities.filter(() => random.chance(PARTICIPATION)),
+    activities: activities.filter(() => random.chance(PARTICIPATION_CHANCE)),
     requestTimeoutMs: random.pick([2000, 10_000]),
     cancelAfterMs: random.chance(0.25) ? random.pick([250, 1000]) : undefined,
-    pageSizes: random.chance(0.5) ? PAGE_SIZES : drawSmallPages(random),
-    dialing: random.chance(0.4) ? random.pick([IMPATIENT, PATIENT]) : undefined,
+    pageSizes: random.chance(0.5) ? PAGE_SIZES : randomSmallPages(random),
+    dialing: random.chance(0.4) ? random.pick([SHORT_DIAL_TIMEOUTS, LONG_DIAL_TIMEOUTS]) : undefined,
   };
 }
 
-function drawSmallPages(random: Prng): PageSizes {
+function randomSmallPages(random: Prng): PageSizes {
   const first = random.integer({ from: 1, to: 4 });
   return { first, pairsMax: random.pick([first, 5, 50]), keysMax: random.pick([8, 16]) };
 }

@@ -8,10 +8,10 @@ import {
   type SystemViolation,
   violationFromError,
 } from "../simulator/index.ts";
-import { judgeEvidence } from "./judges/index.ts";
+import { checkEvidence } from "./judges/index.ts";
 import { LivenessViolation, runPhases } from "./phases.ts";
-import { drawPlan } from "./plan.ts";
-import { noSituations, RunStage } from "./stage.ts";
+import { generatePlan } from "./plan.ts";
+import { emptyCoverage, RunStage } from "./stage.ts";
 
 type Violation = Omit<SystemViolation, "at">;
 
@@ -20,18 +20,18 @@ const LIMIT_MS = 400_000;
 
 /** Runs one seed. A violation is returned in the report, not thrown. */
 export async function simulateFullSeed(seed: string, options: SystemOptions = {}): Promise<SystemReport> {
-  if (options.trace !== undefined) return runAndJudge(seed, options);
+  if (options.trace !== undefined) return runAndCheck(seed, options);
   // Stack traces are costly, so run without them, and repeat the run only if an exception must be reported.
-  const report = await runAndJudge(seed, options, withoutStacks);
-  return report.violation?.oracle === "exception" ? runAndJudge(seed, options) : report;
+  const report = await runAndCheck(seed, options, withoutStacks);
+  return report.violation?.oracle === "exception" ? runAndCheck(seed, options) : report;
 }
 
-async function runAndJudge(
+async function runAndCheck(
   seed: string,
   { size, trace }: SystemOptions,
   guard?: () => Disposable,
 ): Promise<SystemReport> {
-  const plan = drawPlan(seed, size);
+  const plan = generatePlan(seed, size);
   const replay = replayCommand("full", seed, size);
   let stage: RunStage | undefined;
   const { failure, virtualMs, events, hash } = await runSeed(
@@ -43,10 +43,10 @@ async function runAndJudge(
   );
   let found: Violation | undefined;
   if (failure !== undefined) found = violationOf(failure.error);
-  else if (stage !== undefined) found = judge(stage);
+  else if (stage !== undefined) found = findViolation(stage);
   const violation = found && { ...found, at: virtualMs };
   if (violation) trace?.({ type: "violation", ...violation });
-  const coverage = stage?.counts ?? noSituations();
+  const coverage = stage?.counts ?? emptyCoverage();
   return {
     ...(violation && { violation }),
     virtualMs,
@@ -58,8 +58,8 @@ async function runAndJudge(
   };
 }
 
-function judge({ evidence }: RunStage): Violation | undefined {
-  const broken = judgeEvidence(evidence);
+function findViolation({ evidence }: RunStage): Violation | undefined {
+  const broken = checkEvidence(evidence);
   return broken && { oracle: "clients", ...broken };
 }
 

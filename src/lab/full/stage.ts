@@ -13,7 +13,7 @@ import { credentialsFor, type RunUser } from "./users.ts";
  * the labels that users see. A "lent role" is a temporarily granted role, a "trespasser" is an unauthorized caller, a
  * "tour" is a fixed sequence of calls, a "turn" is an acquired lock or leadership, and a "fence" is a fencing token.
  */
-const SITUATIONS = [
+const COVERAGE_COUNTERS = [
   "calls answered",
   "calls denied",
   "calls refused or unanswered, and not applied",
@@ -93,18 +93,18 @@ const SHORTAGE_ERRORS: Readonly<Record<Shortage, CallErrorName>> = {
  */
 const FAULT_CODES: readonly RpcCode[] = ["unavailable", "deadline-exceeded", "unauthenticated"];
 
-type FullSituation = (typeof SITUATIONS)[number];
+type CoverageCounter = (typeof COVERAGE_COUNTERS)[number];
 
 /** Returns all coverage counters, set to zero. */
-export function noSituations(): Record<FullSituation, number> {
-  return Object.fromEntries(SITUATIONS.map((name) => [name, 0])) as Record<FullSituation, number>;
+export function emptyCoverage(): Record<CoverageCounter, number> {
+  return Object.fromEntries(COVERAGE_COUNTERS.map((name) => [name, 0])) as Record<CoverageCounter, number>;
 }
 
 export class RunStage {
   readonly run: SeedRun;
   readonly plan: RunPlan;
   readonly evidence = new RunEvidence();
-  readonly counts = noSituations();
+  readonly counts = emptyCoverage();
   /** The initial members, and the members that will replace some of them. */
   readonly initialMembers: readonly string[];
   readonly joiners: readonly string[];
@@ -164,12 +164,12 @@ export class RunStage {
 
   /** Expects a call to fail with the given error, unless a fault makes it fail first. */
   async expectRejection(subject: string, call: Promise<unknown>, refusal: CallErrorName): Promise<void> {
-    const isRefused = await this.unlessFailed(this.isRefused(call, refusal));
-    if (isRefused !== undefined) this.predict(`whether ${subject} is rejected`, isRefused, true);
+    const isRefused = await this.tryCall(this.isRefused(call, refusal));
+    if (isRefused !== undefined) this.expectEqual(`whether ${subject} is rejected`, isRefused, true);
   }
 
   /** Awaits a call. If it fails, passes the error to `noteError` and returns undefined. */
-  async unlessFailed<T>(call: Promise<T>, ...expected: readonly ExpectedError[]): Promise<T | undefined> {
+  async tryCall<T>(call: Promise<T>, ...expected: readonly ExpectedError[]): Promise<T | undefined> {
     try {
       return await call;
     } catch (error) {
@@ -184,43 +184,43 @@ export class RunStage {
    */
   noteError(error: unknown, ...expected: readonly ExpectedError[]): void {
     if (!(error instanceof RpcError)) throw error;
-    const { isCalm, shortage } = this.plan;
+    const { isFaultFree, shortage } = this.plan;
     const explained = [...expected];
-    if (!isCalm) explained.push(...FAULT_CODES);
+    if (!isFaultFree) explained.push(...FAULT_CODES);
     if (shortage !== undefined) explained.push(SHORTAGE_ERRORS[shortage]);
-    const ending = findCallError(error);
-    if (explained.some((each) => each === error.code || each === ending)) return;
+    const errorName = findCallError(error);
+    if (explained.some((each) => each === error.code || each === errorName)) return;
     const text = `${error.call ?? "a call"} failed with ${error.code}: ${error.message}`;
-    this.evidence.strayErrors.push({ text, at: this.run.nowMs });
+    this.evidence.unexplainedErrors.push({ text, at: this.run.nowMs });
   }
 
   /** Records an actual and an expected value, which are compared after the run. */
-  predict<T>(subject: string, actual: T, expected: T): void {
-    this.evidence.predictions.push({ subject, actual, expected, at: this.run.nowMs });
+  expectEqual<T>(subject: string, actual: T, expected: T): void {
+    this.evidence.expectations.push({ subject, actual, expected, at: this.run.nowMs });
   }
 
   /** Registers an activity that must complete a request after the faults have ended. */
-  expectService(activity: string): void {
-    if (!this.evidence.servedAt.has(activity)) this.evidence.servedAt.set(activity, 0);
+  expectRecovery(activity: string): void {
+    if (!this.evidence.lastSuccessAt.has(activity)) this.evidence.lastSuccessAt.set(activity, 0);
   }
 
   /** Notes that a request which began at `beganAt` has succeeded. */
-  served(activity: string, beganAt: number): void {
-    const { servedAt } = this.evidence;
-    const before = servedAt.get(activity);
-    if (before !== undefined) servedAt.set(activity, Math.max(beganAt, before));
+  noteSuccess(activity: string, beganAt: number): void {
+    const { lastSuccessAt } = this.evidence;
+    const before = lastSuccessAt.get(activity);
+    if (before !== undefined) lastSuccessAt.set(activity, Math.max(beganAt, before));
   }
 
   /** Starts an activity in the background. The run waits for it to finish, and fails if it throws. */
   start(activity: string, work: () => Promise<unknown>): void {
-    this.awaited(activity, work).catch((error) => this.run.fail(error));
+    this.runToCompletion(activity, work).catch((error) => this.run.fail(error));
   }
 
   /**
    * Runs an activity that must finish before the run ends. If its app crashes, the restarted app resumes it under the
    * same name.
    */
-  async awaited(activity: string, work: () => Promise<unknown>): Promise<void> {
+  async runToCompletion(activity: string, work: () => Promise<unknown>): Promise<void> {
     this.unfinished.add(activity);
     await work();
     this.unfinished.delete(activity);

@@ -16,7 +16,7 @@ export interface TrafficOptions extends Partial<ConnectionOptions> {
 }
 
 /** A request that its client is about to write. */
-export interface LeavingRequest {
+export interface OutgoingRequest {
   readonly member: string;
   readonly link: ClientLink;
 }
@@ -36,12 +36,12 @@ const GOAWAY = Uint8Array.of(0, 0, 8, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
 export class ClientTraffic {
   /** Each listener receives a sample of the requests, and runs in the process that sends the request. */
-  readonly listeners = new Set<(request: LeavingRequest) => void>();
+  readonly listeners = new Set<(request: OutgoingRequest) => void>();
   /**
    * Maps substrings to delays in ms. The first attempt of the next idempotent write that contains the substring is
    * delayed, as if by a proxy, so that its retry overtakes it.
    */
-  readonly overtaken = new Map<string, number>();
+  readonly firstAttemptDelays = new Map<string, number>();
   readonly #run: SeedRun;
   readonly #random: Prng;
   readonly #observer: TrafficObserver;
@@ -93,7 +93,7 @@ export class ClientTraffic {
         this.#observer.failed({
           path,
           kind: call.kind,
-          signsIn: options.credentials !== undefined,
+          hasCredentials: options.credentials !== undefined,
           timeoutMs: canPause ? Number.POSITIVE_INFINITY : (call.timeoutMs ?? connection.requestTimeoutMs),
           invokedAt,
           at: this.#run.nowMs,
@@ -108,8 +108,8 @@ export class ClientTraffic {
   }
 
   #takeDelay(message: Uint8Array): number | undefined {
-    const [text = "", delayMs] = [...this.overtaken].find(([one]) => Buffer.from(message).includes(one)) ?? [];
-    this.overtaken.delete(text);
+    const [text = "", delayMs] = [...this.firstAttemptDelays].find(([one]) => Buffer.from(message).includes(one)) ?? [];
+    this.firstAttemptDelays.delete(text);
     return delayMs;
   }
 
@@ -177,7 +177,7 @@ export class ClientLink {
   }
 
   /** Holds back all further requests. */
-  mute(): void {
+  blockRequests(): void {
     this.#socket.cork();
   }
 

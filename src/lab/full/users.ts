@@ -2,8 +2,8 @@
 import type { Client, Credentials } from "../../client/index.ts";
 
 /** The prefixes of the keys that calls read and write. */
-export const AREAS = ["ann/", "bob/"] as const;
-export type Area = (typeof AREAS)[number];
+export const KEY_PREFIXES = ["ann/", "bob/"] as const;
+export type KeyPrefix = (typeof KEY_PREFIXES)[number];
 
 /** The names of the lock and the election, and the prefix of the keys with a lease of their own. */
 export const LOCK_NAME = "leased/lock";
@@ -28,23 +28,23 @@ export const SECRET_KEY = "secret";
 export type RunUser = "root" | "ann" | "bob";
 
 /** The permission that a call requires. */
-export interface AreaAccess {
-  readonly area: Area;
+export interface PrefixAccess {
+  readonly keyPrefix: KeyPrefix;
   readonly type: "read" | "write";
 }
 
 /** The operator occasionally grants ann's role to bob, and then revokes it. */
-export const LOAN = { user: "bob", role: "ann" } as const;
+export const TEMPORARY_GRANT = { user: "bob", role: "ann" } as const;
 
 /** An independent specification of the permissions, for the checkers. "on loan" means only while bob has ann's role. */
-export function whenPermitted(user: RunUser, { area, type }: AreaAccess): "always" | "on loan" | "never" {
-  if (user === "root" || area === `${user}/`) return "always";
+export function whenPermitted(user: RunUser, { keyPrefix, type }: PrefixAccess): "always" | "on loan" | "never" {
+  if (user === "root" || keyPrefix === `${user}/`) return "always";
   if (user === "bob") return "on loan";
   return type === "read" ? "always" : "never";
 }
 
-export function keysOfArea(area: Area): readonly string[] {
-  return ["x", "y", "z"].map((name) => area + name);
+export function keysWithPrefix(keyPrefix: KeyPrefix): readonly string[] {
+  return ["x", "y", "z"].map((name) => keyPrefix + name);
 }
 
 export function credentialsFor(user: RunUser): Credentials {

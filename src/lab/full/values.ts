@@ -1,19 +1,19 @@
 // Generates large values, each made of a unique ID, a length, and deterministic filler. The evidence stores only the
 // ID, yet a corrupted byte is still detected.
 
-const LARGE = /^(\S+) (\d+) \|/;
+const LARGE_VALUE_HEADER = /^(\S+) (\d+) \|/;
 
 /** A sequence of increasing numbers, so that the filler never repeats. */
 let filler = "";
 
-export function largeValue(mark: string, length: number): string {
+export function largeValue(id: string, length: number): string {
   while (filler.length < length) filler += `${filler.length.toString(36)},`;
-  return `${mark} ${length} |${filler.slice(0, length)}|${mark}`;
+  return `${id} ${length} |${filler.slice(0, length)}|${id}`;
 }
 
 /** Reduces an intact large value to its ID. Any other value is flagged as damaged, or truncated to 200 characters. */
 export function reducedValue(value: string): string {
-  const [, mark, length] = LARGE.exec(value) ?? [];
-  if (mark === undefined) return value.slice(0, 200);
-  return Number(length) < value.length && value === largeValue(mark, Number(length)) ? mark : `${mark}, damaged`;
+  const [, id, length] = LARGE_VALUE_HEADER.exec(value) ?? [];
+  if (id === undefined) return value.slice(0, 200);
+  return Number(length) < value.length && value === largeValue(id, Number(length)) ? id : `${id}, damaged`;
 }

@@ -7,9 +7,9 @@ import { type DiskCondition, SERVE_DEFAULTS } from "../engine/index.ts";
 import type { JoinRule } from "../rules/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import type { JoinMachine } from "./machine.ts";
-import { recovery } from "./recovery.ts";
+import { awaitRecovery } from "./recovery.ts";
 import type { JoinStage } from "./stage.ts";
-import { type Waiting, wait } from "./waiting.ts";
+import { type VirtualWait, wait } from "./waiting.ts";
 
 /**
  * The fractions of runs with the episode and with random disk faults. No run has both, because a member that has
@@ -22,11 +22,11 @@ const RESIGNATION_MS_MAX = 3 * SERVE_DEFAULTS.electionTimeoutMs;
 /** The time until the next write, which exposes a disk fault. The store commits once per second. */
 const FIRST_WRITE_MS = { log: 250, store: 1250 };
 /** Long enough for connections to recover from earlier faults. */
-const CALM_MS = 3000;
+const SETTLE_MS = 3000;
 const TTL_SECONDS = 4;
 /** A new leader adds an election timeout to each TTL. */
 const EXPIRY_MS_MAX = 1000 * TTL_SECONDS + 2 * SERVE_DEFAULTS.electionTimeoutMs;
-const [RENEWED, ABANDONED] = [1n, 2n];
+const [RENEWED_LEASE, ABANDONED_LEASE] = [1n, 2n];
 const ALL_SLOW_MS = 8000;
 
 export class BadDisks {
@@ -39,80 +39,82 @@ export class BadDisks {
     const { timeline, plan } = stage;
     this.#stage = stage;
     this.#random = timeline.random("disk conditions");
-    const draw = this.#random.float();
-    this.#hasEpisode = draw < EPISODE_SHARE;
-    if (draw < 1 - FAULTS_SHARE) return;
+    const roll = this.#random.float();
+    this.#hasEpisode = roll < EPISODE_SHARE;
+    if (roll < 1 - FAULTS_SHARE) return;
     for (let left = this.#random.integer({ from: 1, to: 3 }); left > 0; left--)
-      timeline.queue.at(plan.faultsMs * Math.sqrt(this.#random.float()), () => this.#inflict());
+      timeline.queue.at(plan.faultsMs * Math.sqrt(this.#random.float()), () => this.#injectFault());
   }
 
   /** Runs the episode, if this seed has one. The cluster must have recovered. Throws RuleBroken on a violation. */
-  *playEpisode(): Waiting {
+  *playEpisode(): VirtualWait {
     const stage = this.#stage;
     const { machines, counts, peers, plan } = stage;
     // Random disk stalls may already have made a leader step down, which starts a cooldown period.
     if (!this.#hasEpisode || machines.length < 3 || plan.hasStallingDisks) return;
     if (counts["runs that end with every host a voter"] === 0) return;
-    while (peers.staleLanes.length > 0) yield;
-    yield* wait(stage, CALM_MS);
+    while (peers.halfOpenLanes.length > 0) yield;
+    yield* wait(stage, SETTLE_MS);
     const leader = stage.leaderOf();
     if (leader === undefined) return;
-    yield* this.#random.chance(0.25) ? this.#slowAll(leader) : this.#troubleLeader(leader);
-    for (const machine of machines) this.#set(machine, HEALTHY);
-    yield* recovery(stage);
+    yield* this.#random.chance(0.25) ? this.#slowAll(leader) : this.#degradeLeaderDisk(leader);
+    for (const machine of machines) this.#setCondition(machine, HEALTHY);
+    yield* awaitRecovery(stage);
   }
 
-  #inflict(): void {
+  #injectFault(): void {
     const { machines, timeline, plan, counts, nowMs } = this.#stage;
     const victim = (this.#random.chance(0.6) ? this.#stage.leaderOf() : undefined) ?? this.#random.pick(machines);
     counts["disks that hang or are slow"]++;
-    this.#set(victim, this.#drawCondition());
+    this.#setCondition(victim, this.#randomCondition());
     const endMs = Math.min(plan.faultsMs, nowMs + this.#random.float() * FAULT_MS_MAX);
-    timeline.queue.at(endMs, () => this.#set(victim, HEALTHY));
+    timeline.queue.at(endMs, () => this.#setCondition(victim, HEALTHY));
   }
 
-  *#troubleLeader(leader: JoinMachine): Waiting {
+  *#degradeLeaderDisk(leader: JoinMachine): VirtualWait {
     const stage = this.#stage;
-    const condition = this.#drawCondition();
+    const condition = this.#randomCondition();
     const rule = "a leader with a bad disk resigns";
     const follower = this.#random.pick(stage.machines.filter((machine) => machine !== leader));
-    const leases = () => follower.member?.served.watchable.store.leases().map(({ id }) => id) ?? [];
-    const renew = (): void => act(follower, (member) => member.leases.keepAlive(RENEWED));
-    for (const id of [RENEWED, ABANDONED])
-      act(follower, (member) => member.execute({ type: "lease-grant", id, ttlSeconds: TTL_SECONDS }));
+    const leases = () => follower.member?.replicated.watchable.store.leases().map(({ id }) => id) ?? [];
+    const renew = (): void => sendRequest(follower, (member) => member.leases.keepAlive(RENEWED_LEASE));
+    for (const id of [RENEWED_LEASE, ABANDONED_LEASE])
+      sendRequest(follower, (member) => member.execute({ type: "lease-grant", id, ttlSeconds: TTL_SECONDS }));
     yield;
-    this.#set(leader, condition);
+    this.#setCondition(leader, condition);
     const deadlineMs = stage.nowMs + FIRST_WRITE_MS[condition.logDelayMs > 0 ? "log" : "store"] + RESIGNATION_MS_MAX;
     for (; stage.leaderOf() === leader || stage.leaderOf() === undefined; yield) {
-      if (stage.nowMs > deadlineMs) broken(rule, `no other member has taken over from ${leader.name}`);
+      if (stage.nowMs > deadlineMs) throwViolation(rule, `no other member has taken over from ${leader.name}`);
       renew();
     }
-    const id = leader.member?.served.memberId ?? 0n;
-    act(stage.leaderOf(), (member) => member.cluster.moveLeader(id));
+    const id = leader.member?.replicated.memberId ?? 0n;
+    sendRequest(stage.leaderOf(), (member) => member.cluster.moveLeader(id));
     for (const untilMs = stage.nowMs + EXPIRY_MS_MAX; stage.nowMs < untilMs; yield) {
-      if (stage.leaderOf() === leader) broken(rule, `${leader.name} leads again, although its disk is still bad`);
+      if (stage.leaderOf() === leader)
+        throwViolation(rule, `${leader.name} leads again, although its disk is still bad`);
       renew();
     }
-    if (!leases().includes(RENEWED)) broken(rule, "a lease has expired although its holder renews it");
-    if (leases().includes(ABANDONED)) broken(rule, "an abandoned lease doesn't expire");
-    if (leader.member?.served.disk.trouble === undefined) broken(rule, `${leader.name} does not report its bad disk`);
+    if (!leases().includes(RENEWED_LEASE)) throwViolation(rule, "a lease has expired although its holder renews it");
+    if (leases().includes(ABANDONED_LEASE)) throwViolation(rule, "an abandoned lease doesn't expire");
+    if (leader.member?.replicated.disk.trouble === undefined)
+      throwViolation(rule, `${leader.name} does not report its bad disk`);
     stage.counts["episodes: a leader's bad disk"]++;
   }
 
   /** Slows all disks equally. A longer delay would cost the leader its quorum, as a response may wait for two syncs. */
-  *#slowAll(leader: JoinMachine): Waiting {
+  *#slowAll(leader: JoinMachine): VirtualWait {
     const stage = this.#stage;
     const logDelayMs = this.#random.integer({ from: 100, to: 400 });
-    for (const machine of stage.machines) this.#set(machine, { ...HEALTHY, logDelayMs });
+    for (const machine of stage.machines) this.#setCondition(machine, { ...HEALTHY, logDelayMs });
     for (const untilMs = stage.nowMs + ALL_SLOW_MS; stage.nowMs < untilMs; yield) {
-      const isResigning = leader.member?.served.replica.raftStatus().transferTarget !== undefined;
+      const isResigning = leader.member?.replicated.replica.raftStatus().transferTarget !== undefined;
       if (isResigning || stage.leaderOf() !== leader)
-        broken("slow disks cause no election", `${leader.name} stepped down`);
+        throwViolation("slow disks cause no election", `${leader.name} stepped down`);
     }
     stage.counts["episodes: all disks slow"]++;
   }
 
-  #drawCondition(): DiskCondition {
+  #randomCondition(): DiskCondition {
     return this.#random.pick([
       { logDelayMs: Number.POSITIVE_INFINITY, storeHangs: true },
       { logDelayMs: Number.POSITIVE_INFINITY, storeHangs: false },
@@ -121,7 +123,7 @@ export class BadDisks {
     ]);
   }
 
-  #set({ name, diskCondition }: JoinMachine, condition: DiskCondition): void {
+  #setCondition({ name, diskCondition }: JoinMachine, condition: DiskCondition): void {
     const { logDelayMs, storeHangs } = condition;
     this.#stage.annotate(
       `WAL syncs on ${name} are delayed by ${logDelayMs} ms${storeHangs ? ", and its store hangs" : ""}`,
@@ -131,11 +133,11 @@ export class BadDisks {
 }
 
 /** Sends a client request and ignores the result. The caller checks the cluster's state instead. */
-function act(machine: JoinMachine | undefined, request: (member: ReplicatedMember) => Promise<unknown>): void {
+function sendRequest(machine: JoinMachine | undefined, request: (member: ReplicatedMember) => Promise<unknown>): void {
   const { server, member } = machine ?? {};
-  if (member !== undefined) server?.incarnation.deliver(() => void request(member.served).catch(() => undefined));
+  if (member !== undefined) server?.incarnation.deliver(() => void request(member.replicated).catch(() => undefined));
 }
 
-function broken(rule: JoinRule, detail: string): never {
+function throwViolation(rule: JoinRule, detail: string): never {
   throw new RuleBroken("liveness", rule, detail);
 }

@@ -23,13 +23,13 @@ export class ClusterHistory {
   /** The keys of the acknowledged writes. Each put uses a new key. */
   readonly acknowledged: string[] = [];
   /** The members that were removed at cluster version 1, which does not record removed IDs. */
-  readonly forgotten = new Set<MemberId>();
+  readonly unrecordedRemovals = new Set<MemberId>();
   readonly #firstMembers: readonly MemberId[];
 
   /** `committed` receives each command when it is first committed. */
   constructor({ clusterId, firstMembers }: StoredIdentity, committed: (command: MemberCommand) => void) {
     const ignore = (): void => undefined;
-    const { forgotten } = this;
+    const { unrecordedRemovals: forgotten } = this;
     let version = 1;
     this.id = clusterId;
     this.#firstMembers = firstMembers.map(({ id }) => id);
@@ -46,11 +46,11 @@ export class ClusterHistory {
         },
         leaderChanged: ignore,
         started: ignore,
-        observed: ignore,
-        handedOut: ignore,
+        onInput: ignore,
+        onReady: ignore,
         persisted: ignore,
         compacted: ignore,
-        sweepIsDue: ignore,
+        runPeriodicChecks: ignore,
       },
     });
   }
@@ -67,15 +67,15 @@ export class ClusterHistory {
     return this.#firstMembers.includes(id);
   }
 
-  hasEverHad(id: MemberId): boolean {
+  wasEverMember(id: MemberId): boolean {
     return this.invariants.truth.memberships.some(({ membership }) => members(membership).includes(nodeIdOf(id)));
   }
 
   /** Returns the machines that hold usable data of this cluster: neither removed nor in need of replacement. */
-  holdersAmong(machines: readonly JoinMachine[]): readonly JoinMachine[] {
+  machinesWithData(machines: readonly JoinMachine[]): readonly JoinMachine[] {
     return machines.filter(
       ({ directory: { identity } }) =>
-        identity?.clusterId === this.id && !identity.isRemoved && identity.doubt === undefined,
+        identity?.clusterId === this.id && !identity.isRemoved && identity.replacementReason === undefined,
     );
   }
 
@@ -83,11 +83,11 @@ export class ClusterHistory {
    * Returns whether the disks of these machines form a quorum. An initial member that has not bootstrapped yet counts
    * under the ID that it has generated.
    */
-  quorumOf(machines: readonly JoinMachine[]): QuorumState {
-    const disks = this.holdersAmong(machines).flatMap(({ directory }) => directory.identity?.memberId ?? []);
-    const drawn = machines.flatMap(({ directory }) => directory.drawnId ?? []);
-    const living = new Set([...disks, ...drawn].map(nodeIdOf));
-    const verdicts = this.membershipsOn(machines).map((membership) => isQuorumOf(membership, living));
+  quorumStateOf(machines: readonly JoinMachine[]): QuorumState {
+    const disks = this.machinesWithData(machines).flatMap(({ directory }) => directory.identity?.memberId ?? []);
+    const provisionalIds = machines.flatMap(({ directory }) => directory.provisionalId ?? []);
+    const survivors = new Set([...disks, ...provisionalIds].map(nodeIdOf));
+    const verdicts = this.membershipsOn(machines).map((membership) => isQuorumOf(membership, survivors));
     if (disks.length === 0 || !verdicts.includes(true)) return "lost";
     return verdicts.includes(false) ? "uncertain" : "lives";
   }
@@ -95,18 +95,18 @@ export class ClusterHistory {
   /** The committed membership, and those that are pending in the logs of these machines. */
   membershipsOn(machines: readonly JoinMachine[]): readonly Membership[] {
     const hash = committedHash(this.invariants.truth, this.commitIndex);
-    const pending = this.holdersAmong(machines)
+    const pending = this.machinesWithData(machines)
       .flatMap(({ directory }) => directory.identity?.disk ?? [])
-      .flatMap(({ durable, running }) => [durable.log, ...(running ? [running.handed] : [])])
-      .filter((log) => log.hashAt(this.commitIndex) === hash && log.lastChange > this.commitIndex)
+      .flatMap(({ durable, running }) => [durable.log, ...(running ? [running.readyLog] : [])])
+      .filter((log) => log.hashAt(this.commitIndex) === hash && log.lastMembershipIndex > this.commitIndex)
       .map((log) => log.membershipAt(log.lastIndex));
     return [this.membership, ...pending];
   }
 
   /** Checks that every member that has applied the whole log has every acknowledged write. Throws RuleBroken. */
   requireWrites(machines: readonly JoinMachine[]): void {
-    for (const { name, member } of this.holdersAmong(machines)) {
-      const replica = member?.served.replica;
+    for (const { name, member } of this.machinesWithData(machines)) {
+      const replica = member?.replicated.replica;
       if (replica === undefined || replica.appliedIndex < this.commitIndex) continue;
       const lost = this.acknowledged.find((key) => {
         const found = replica.watchable.store.range({ key: encodeText(key) });

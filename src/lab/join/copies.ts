@@ -14,7 +14,7 @@ import {
 } from "../engine/index.ts";
 import type { JoinRule } from "../rules/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
-import { diskPace, type JoinMachine } from "./machine.ts";
+import { diskTiming, type JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";
 
 interface Copy {
@@ -78,7 +78,7 @@ export class Copies {
     const boot = (incarnation: Incarnation): void => this.#boot(incarnation, { ...copy, config, epoch });
     const process = new VirtualProcess(this.#stage.timeline, { name: copy.host, kind: "member", boot });
     this.#processes.push(process);
-    this.#stage.bystanders.push(process);
+    this.#stage.uncheckedProcesses.push(process);
     return true;
   }
 
@@ -87,13 +87,13 @@ export class Copies {
     { host, original, files, flags, config, epoch }: Copy & { config: VirtualConfig; epoch: bigint | undefined },
   ): void {
     const { plan, peers, counts } = this.#stage;
-    const broken = (rule: JoinRule, detail: string): void =>
+    const reportViolation = (rule: JoinRule, detail: string): void =>
       incarnation.fail(new RuleBroken("ghost", rule, `${host}, a copy of ${original.name}, ${detail}`));
     // A clone may legitimately replace an unreachable member. The clone is then killed, and the operator removes its
     // ID.
     const decided = ({ how }: FoundPlace): void => {
       if (how === "admitted" && flags.initialAdvertisePeerUrls === undefined)
-        broken("a newcomer proves its address", "is admitted under the original's URL");
+        reportViolation("a newcomer proves its address", "is admitted under the original's URL");
       counts["copies that found a place"]++;
       incarnation.kill();
     };
@@ -102,13 +102,14 @@ export class Copies {
       api: undefined,
       secret: PEER_SECRET,
       disk: files,
-      pace: diskPace(plan),
+      pace: diskTiming(plan),
       peers,
       transportJudge: undefined,
       probe: {
         decided,
         instrument(member, { identity }) {
-          if (identity.epoch === epoch) broken("a moved directory leaves its epoch", "starts in the original's epoch");
+          if (identity.epoch === epoch)
+            reportViolation("a moved directory leaves its epoch", "starts in the original's epoch");
           counts["copies that began an epoch"]++;
           return member;
         },

@@ -14,19 +14,19 @@ export interface StoredIdentity extends Pick<MemberIdentity, "clusterId" | "memb
   hasForked?: boolean;
   epoch: bigint | undefined;
   /** Why the member must be replaced. Once this is set, its disk counts as lost. */
-  doubt: Doubt | undefined;
+  replacementReason: ReplacementReason | undefined;
   /** Set if the volume was rolled back: the term of the leader that remembers the member's lost acknowledgements. */
-  knownInTerm: number | undefined;
+  rollbackTerm: number | undefined;
   /** True if all voters have changed their addresses, and this member has not yet written a new epoch. */
-  leavesEpoch: boolean;
+  needsNewEpoch: boolean;
   /** Undefined until a member has started with this identity. */
   disk: WatchedDisk | undefined;
   /** The kinds of message that the member has sent at least once. */
-  readonly firsts: Set<Step>;
+  readonly completedSteps: Set<Step>;
 }
 
 /** A reason to replace a member. "unfit" means that its identity file is marked for replacement. */
-type Doubt = "damaged" | "moved" | "rolled back" | "unfit";
+type ReplacementReason = "damaged" | "moved" | "rolled back" | "unfit";
 
 /** The paths that each kind of partial data loss deletes. After "data", no meaningful files remain. */
 const LOST_PATHS = {
@@ -51,7 +51,7 @@ export class WatchedDirectory {
   /** True if the directory belongs to a cluster or epoch that an operator error created, which is not checked. */
   isForeign = false;
   /** The randomly generated ID with which this host may become an initial member. */
-  drawnId: MemberId | undefined;
+  provisionalId: MemberId | undefined;
   identity: StoredIdentity | undefined;
   /** Every identity seen so far. A power loss can drop an unsynced identity, or undo a directory's quarantine. */
   readonly #identities: StoredIdentity[] = [];
@@ -69,7 +69,7 @@ export class WatchedDirectory {
     const { files } = this;
     this.isUnreadable = files.exists(DATA_LAYOUT.identity) && files.read(DATA_LAYOUT.identity) === UNREADABLE;
     if (this.lacksIdentity || this.isUnreadable) return undefined;
-    this.drawnId = readProvisionalId(DATA_LAYOUT, this.files);
+    this.provisionalId = readProvisionalId(DATA_LAYOUT, this.files);
     this.identity = undefined;
     const found = readIdentity(DATA_LAYOUT.identity, this.files);
     this.isForeign = found !== undefined && isForeign(found);
@@ -79,12 +79,12 @@ export class WatchedDirectory {
     if (this.identity !== undefined) {
       this.identity.isRemoved = isRemoved;
       this.identity.hasForked = found.forked === true;
-      this.identity.leavesEpoch &&= epoch === this.identity.epoch;
+      this.identity.needsNewEpoch &&= epoch === this.identity.epoch;
       this.identity.epoch = epoch;
       // A power loss may undo the `unfit` flag.
-      if (unfit !== undefined) this.identity.doubt = "unfit";
-      else if (this.identity.doubt === "unfit")
-        this.identity.doubt = this.identity.knownInTerm === undefined ? undefined : "rolled back";
+      if (unfit !== undefined) this.identity.replacementReason = "unfit";
+      else if (this.identity.replacementReason === "unfit")
+        this.identity.replacementReason = this.identity.rollbackTerm === undefined ? undefined : "rolled back";
       return undefined;
     }
     this.identity = {
@@ -93,30 +93,30 @@ export class WatchedDirectory {
       firstMembers,
       isRemoved,
       epoch,
-      doubt: undefined,
-      knownInTerm: undefined,
-      leavesEpoch: false,
+      replacementReason: undefined,
+      rollbackTerm: undefined,
+      needsNewEpoch: false,
       sinceMs: nowMs,
       disk: undefined,
-      firsts: new Set(),
+      completedSteps: new Set(),
     };
     this.#identities.push(this.identity);
     return this.identity;
   }
 
-  distrust(doubt: Doubt): void {
-    if (this.identity !== undefined) this.identity.doubt = doubt;
+  markForReplacement(reason: ReplacementReason): void {
+    if (this.identity !== undefined) this.identity.replacementReason = reason;
   }
 
   /** Replaces the files by an older snapshot with the same identity. */
   rollBack(files: VirtualFiles, { knownInTerm }: { readonly knownInTerm: number }): void {
     this.files = files;
-    this.distrust("rolled back");
-    if (this.identity !== undefined) this.identity.knownInTerm = knownInTerm;
+    this.markForReplacement("rolled back");
+    if (this.identity !== undefined) this.identity.rollbackTerm = knownInTerm;
   }
 
   /** Resets the repair budget, as an operator would. */
-  forgetRepairs(): void {
+  resetRepairBudget(): void {
     if (!this.files.exists(DATA_LAYOUT.repairs)) return;
     this.files.remove(DATA_LAYOUT.repairs);
     this.files.sync(DATA_DIRECTORY);
@@ -134,7 +134,7 @@ export class WatchedDirectory {
     for (const lost of LOST_PATHS[loss]) this.files.remove(lost);
     this.files.sync(DATA_LAYOUT.member);
     if (loss !== "log") return new WatchedDirectory(this.files, { lacksIdentity: loss === "identity" });
-    this.distrust("damaged");
+    this.markForReplacement("damaged");
     return this;
   }
 }

@@ -60,109 +60,109 @@ export class Incidents {
   #attempt(kind: IncidentKind): void {
     const voters = this.#readyVoters();
     const victim = voters.length > 0 && !this.#stage.isRelocating ? this.#random.pick(voters) : undefined;
-    if (victim === undefined || !this.#inflict(kind, victim))
+    if (victim === undefined || !this.#inject(kind, victim))
       return this.#tools.after(RETRY_MS, () => this.#attempt(kind));
     this.#stage.counts[`incidents: ${kind}`]++;
     this.#stage.annotate(`${kind}: ${victim.name}`);
   }
 
   /** Injects an incident. Returns false if its preconditions are not met yet. */
-  #inflict(kind: IncidentKind, victim: JoinMachine): boolean {
+  #inject(kind: IncidentKind, victim: JoinMachine): boolean {
     switch (kind) {
       case "copied settings":
         return this.#copies.copySettings(victim);
       case "a cloned machine":
         return this.#copies.clone(victim);
       case "a cloned cluster":
-        return this.#isWhole() && this.#copies.cloneAll();
+        return this.#isClusterStable() && this.#copies.cloneAll();
       case "all addresses changed":
-        return this.#isWhole() && this.#moveAll();
+        return this.#isClusterStable() && this.#moveAll();
       case "a CORRUPT alarm":
         return this.#raiseAlarm(victim);
       case "an older volume":
-        return this.#snapshot(victim);
+        return this.#scheduleRollback(victim);
       case "a forced member":
-        return this.#tools.canSpare(victim) && this.#force(victim);
+        return this.#tools.canSpare(victim) && this.#forceNewCluster(victim);
       default:
-        return this.#tools.canSpare(victim) && this.#takeDisk(kind, victim);
+        return this.#tools.canSpare(victim) && this.#invalidateDisk(kind, victim);
     }
   }
 
   /** Injects one of the incidents that make the victim's data directory unusable for its cluster. */
-  #takeDisk(kind: IncidentKind, victim: JoinMachine): boolean {
+  #invalidateDisk(kind: IncidentKind, victim: JoinMachine): boolean {
     const { directory } = victim;
     this.#tools.crash(victim, kind);
     if (kind === "a flipped bit" && this.#random.chance(0.7)) {
       flipBit(directory.files, DATA_LAYOUT.wal, this.#random);
-      directory.distrust("damaged");
+      directory.markForReplacement("damaged");
     } else if (kind === "a flipped bit") {
       victim.directory = directory.withDamagedIdentity();
     } else if (kind === "a new address") {
       victim.move();
-      directory.distrust("moved");
+      directory.markForReplacement("moved");
     } else {
       victim.directory = new WatchedDirectory();
-      this.#reuse(kind, victim);
+      this.#reconfigureWiped(kind, victim);
     }
     return true;
   }
 
   /** Changes the flags with which a wiped machine restarts. */
-  #reuse(kind: IncidentKind, victim: JoinMachine): void {
+  #reconfigureWiped(kind: IncidentKind, victim: JoinMachine): void {
     if (kind === "a replaced machine") {
       victim.move();
       victim.memberName += "'";
     } else if (kind === "a lone restore") {
-      victim.mistake = { type: "restore" };
+      victim.operatorError = { type: "restore" };
     } else {
-      victim.mistake = { type: "other cluster", differs: this.#random.pick(["name", "token"] as const) };
+      victim.operatorError = { type: "other cluster", differs: this.#random.pick(["name", "token"] as const) };
       this.#tools.after(this.#random.float() * FOREIGN_MS_MAX, () => this.#correctFlags(victim));
     }
   }
 
   /** Restarts with --force-new-cluster. The disk counts as lost immediately, even if the server rejects the flag. */
-  #force(victim: JoinMachine): boolean {
+  #forceNewCluster(victim: JoinMachine): boolean {
     this.#tools.crash(victim, "--force-new-cluster");
-    victim.mistake = { type: "force", despiteLeader: this.#random.chance(0.5) };
+    victim.operatorError = { type: "force", despiteLeader: this.#random.chance(0.5) };
     return true;
   }
 
   #correctFlags(machine: JoinMachine): void {
-    if (machine.mistake === undefined) return;
+    if (machine.operatorError === undefined) return;
     machine.reboot("the right flags", this.#random);
-    if (machine.mistake.type !== "force") machine.directory = new WatchedDirectory();
-    machine.mistake = undefined;
+    if (machine.operatorError.type !== "force") machine.directory = new WatchedDirectory();
+    machine.operatorError = undefined;
   }
 
   #moveAll(): boolean {
     for (const machine of this.#stage.machines) {
       this.#tools.crash(machine, "a move");
       machine.move();
-      if (machine.directory.identity !== undefined) machine.directory.identity.leavesEpoch = true;
+      if (machine.directory.identity !== undefined) machine.directory.identity.needsNewEpoch = true;
     }
     return true;
   }
 
   /** Raises a CORRUPT alarm, at most once per run, and only if the other voters form a majority. */
   #raiseAlarm(victim: JoinMachine): boolean {
-    const leader = this.#stage.leaderOf()?.member?.served;
-    const memberId = victim.member?.served.memberId;
+    const leader = this.#stage.leaderOf()?.member?.replicated;
+    const memberId = victim.member?.replicated.memberId;
     if (leader === undefined || memberId === undefined || leader.replica.voters().length < 3) return false;
     if (this.#stage.counts["incidents: a CORRUPT alarm"] > 0) return false;
     const alarm = { memberId, type: "corrupt" } as const;
-    this.#stage.operate({ type: "alarm", action: "activate", alarm, by: "cluster" }, victim);
+    this.#stage.runOperatorCommand({ type: "alarm", action: "activate", alarm, by: "cluster" }, victim);
     return true;
   }
 
   /** Snapshots the volume, and rolls it back once the leader has seen the member acknowledge newer entries. */
-  #snapshot(victim: JoinMachine): boolean {
+  #scheduleRollback(victim: JoinMachine): boolean {
     const { directory, member } = victim;
     const { identity } = directory;
     if (identity === undefined || member === undefined || this.#stage.machines.length < 3) return false;
-    const [files, { lastIndex }] = [directory.files.copy(), member.served.replica];
+    const [files, { lastIndex }] = [directory.files.copy(), member.replicated.replica];
     const restore = (): void => {
       if (victim.directory !== directory || directory.identity !== identity) return;
-      const replica = this.#stage.leaderOf()?.member?.served.replica;
+      const replica = this.#stage.leaderOf()?.member?.replicated.replica;
       const matchIndex = replica?.raftStatus().progress.get(nodeIdOf(identity.memberId))?.matchIndex ?? 0;
       const isPossible = matchIndex > lastIndex && this.#readyVoters().includes(victim) && this.#tools.canSpare(victim);
       if (replica === undefined || !isPossible) return this.#tools.after(RETRY_MS, restore);
@@ -175,7 +175,7 @@ export class Incidents {
   }
 
   /** Returns whether every host is a ready voter, no other member is listed, and no membership change is pending. */
-  #isWhole(): boolean {
+  #isClusterStable(): boolean {
     const { machines, judge, counts } = this.#stage;
     const [cluster, second] = judge.clusters;
     if (cluster === undefined || second !== undefined || counts["incidents: a CORRUPT alarm"] > 0) return false;
@@ -187,11 +187,11 @@ export class Incidents {
   #readyVoters(): readonly JoinMachine[] {
     const { machines, judge } = this.#stage;
     const cluster = judge.clusters.at(-1);
-    return (cluster?.holdersAmong(machines) ?? []).filter(
+    return (cluster?.machinesWithData(machines) ?? []).filter(
       ({ member }) =>
         member?.isReady &&
-        member.served.clusterVersion >= JOIN_VERSION &&
-        cluster?.membership.voters.includes(nodeIdOf(member.served.memberId)),
+        member.replicated.clusterVersion >= JOIN_VERSION &&
+        cluster?.membership.voters.includes(nodeIdOf(member.replicated.memberId)),
     );
   }
 }

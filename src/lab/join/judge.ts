@@ -22,7 +22,7 @@ const ROUND_MS_MAX = REQUEST_MS_MAX + 200;
 /** A member that runs on a working link for this long has announced itself, with a wide margin. */
 const ANNOUNCED_MS = 1000;
 
-interface JudgeParts {
+interface JudgeContext {
   readonly timeline: RunTimeline;
   readonly peers: PeerNetwork;
   readonly counts: JoinCounts;
@@ -35,13 +35,13 @@ export class JoinJudge {
   /** All clusters, in the order in which they were bootstrapped. */
   readonly clusters: ClusterHistory[] = [];
   /** The ids that the operator has asked to remove. */
-  readonly removedByHand = new Set<MemberId>();
+  readonly manuallyRemoved = new Set<MemberId>();
   /**
    * Replacement requests from "twins", by member ID. A twin is a second process with the URL or the data of a member
    * whose disk still exists.
    */
-  readonly #twins = new Map<MemberId, { readonly atMs: number; readonly leader: VirtualServer }[]>();
-  readonly #parts: JudgeParts;
+  readonly #twinRequests = new Map<MemberId, { readonly atMs: number; readonly leader: VirtualServer }[]>();
+  readonly #context: JudgeContext;
   readonly #takenIds = new Map<MemberId, Pick<JoinMachine, "name" | "directory">>();
   readonly #startedIds = new Set<MemberId>();
   /** The distinct reports of empty hosts. */
@@ -51,8 +51,8 @@ export class JoinJudge {
   /** For each identity, the cluster's commit index when the process that wrote the identity started. */
   readonly #missedEntries = new Map<StoredIdentity, number>();
 
-  constructor(parts: JudgeParts) {
-    this.#parts = parts;
+  constructor(context: JudgeContext) {
+    this.#context = context;
   }
 
   clusterOf(id: bigint | undefined): ClusterHistory | undefined {
@@ -60,42 +60,45 @@ export class JoinJudge {
   }
 
   exclude(exclusion: Exclusion): void {
-    this.#parts.counts[exclusion] = 1;
-    this.#parts.counts["runs with an exclusion"] = 1;
+    this.#context.counts[exclusion] = 1;
+    this.#context.counts["runs with an exclusion"] = 1;
   }
 
   /** Records that a process other than member `id` has asked `leader` to replace that member. */
-  noteTwin(id: MemberId, leader: VirtualServer): void {
-    this.#twins.set(id, [...(this.#twins.get(id) ?? []), { atMs: this.#parts.timeline.queue.now, leader }]);
+  recordTwinRequest(id: MemberId, leader: VirtualServer): void {
+    this.#twinRequests.set(id, [
+      ...(this.#twinRequests.get(id) ?? []),
+      { atMs: this.#context.timeline.queue.now, leader },
+    ]);
   }
 
-  booted(machine: JoinMachine): void {
+  recordBoot(machine: JoinMachine): void {
     this.#committedAtBoot.set(machine, new Map(this.clusters.map((cluster) => [cluster, cluster.commitIndex])));
   }
 
   /** Called when an empty host reports a different set of member IDs than in its previous discovery round. */
-  confirmed(report: EmptyReport): void {
+  recordConfirmation(report: EmptyReport): void {
     this.#reports.push(report);
   }
 
   /** Checks a decision to bootstrap: all initial members must have reported the same set of IDs. */
-  begins({ name }: JoinMachine, { memberId, firstMembers }: FoundPlace): void {
+  checkBootstrap({ name }: JoinMachine, { memberId, firstMembers }: FoundPlace): void {
     const ids = firstMembers.map(({ id }) => id);
     const agreeing = this.#reports.filter(
       ({ seen }) => seen.length === ids.length && ids.every((id) => seen.includes(id)),
     );
-    const unaware = ids.find((id) => id !== memberId && !agreeing.some((report) => report.id === id));
-    if (unaware !== undefined)
-      broken(
+    const unconfirmedId = ids.find((id) => id !== memberId && !agreeing.some((report) => report.id === id));
+    if (unconfirmedId !== undefined)
+      throwViolation(
         "all first members agree on their ids",
-        `${name} bootstraps with IDs that ${idText(unaware)} has not confirmed`,
+        `${name} bootstraps with IDs that ${idText(unconfirmedId)} has not confirmed`,
       );
   }
 
   /** Checks that a machine configured for another cluster bootstraps that cluster instead of joining this one. */
-  decidedElsewhere({ name }: JoinMachine, { how, clusterId }: FoundPlace): void {
+  checkForeignDecision({ name }: JoinMachine, { how, clusterId }: FoundPlace): void {
     if (how !== "begin")
-      broken("clusters never mix", `${name} has another name or token, but joins ${idText(clusterId)}`);
+      throwViolation("clusters never mix", `${name} has another name or token, but joins ${idText(clusterId)}`);
   }
 
   /** Checks that a directory is marked as removed only if its cluster has removed the member. */
@@ -106,13 +109,13 @@ export class JoinJudge {
       cluster !== undefined &&
       members(cluster.membership).includes(nodeIdOf(identity.memberId))
     )
-      broken("only its own cluster removes a member", `${name} is marked as removed, but is still a member`);
+      throwViolation("only its own cluster removes a member", `${name} is marked as removed, but is still a member`);
   }
 
   /** Checks that no member reports a diverged log, since a checked cluster never loses committed entries. */
   requireNoFork({ name, directory: { identity } }: JoinMachine): void {
-    if (identity?.hasForked && identity.knownInTerm === undefined)
-      broken("only a fork stops a member for good", `${name} wrongly reports that its log has diverged`);
+    if (identity?.hasForked && identity.rollbackTerm === undefined)
+      throwViolation("only a fork stops a member for good", `${name} wrongly reports that its log has diverged`);
   }
 
   /** Checks and records an identity that a machine has just written. */
@@ -123,33 +126,37 @@ export class JoinJudge {
     const earlier = this.#takenIds.get(memberId);
     // This is stricter than forbidding votes and acknowledgements under a reused ID, and fails earlier.
     if (earlier !== undefined && earlier.directory !== directory)
-      broken("an id belongs to one disk", `${name} reuses the ID of ${member} from a disk of ${earlier.name}`);
+      throwViolation("an id belongs to one disk", `${name} reuses the ID of ${member} from a disk of ${earlier.name}`);
     this.#takenIds.set(memberId, { name, directory });
-    const cluster = this.clusterOf(clusterId) ?? this.#began(machine, identity);
-    if (!cluster.hasEverHad(memberId))
-      broken("clusters never mix", `${name} becomes ${member} of ${idText(clusterId)}, which never added that member`);
+    const cluster = this.clusterOf(clusterId) ?? this.#registerCluster(machine, identity);
+    if (!cluster.wasEverMember(memberId))
+      throwViolation(
+        "clusters never mix",
+        `${name} becomes ${member} of ${idText(clusterId)}, which never added that member`,
+      );
     this.#missedEntries.set(identity, this.#committedAtBoot.get(machine)?.get(cluster) ?? 0);
   }
 
   /** Checks that a member may start. Returns its stored identity and its cluster. */
-  starts(
+  checkStart(
     { name, directory }: JoinMachine,
     { clusterId, memberId }: MemberIdentity,
   ): { readonly identity: StoredIdentity; readonly cluster: ClusterHistory } {
     const { identity, lacksIdentity } = directory;
     const cluster = this.clusterOf(identity?.clusterId);
-    const wrong = (why: string): never =>
-      broken(
+    const failStart = (why: string): never =>
+      throwViolation(
         "a member starts only on its own whole data",
         `${name} starts as member ${idText(memberId)}, although ${why}`,
       );
-    if (lacksIdentity) return wrong("a part of its data is lost");
-    if (identity?.memberId !== memberId || cluster?.id !== clusterId) return wrong("that identity isn't on its disk");
-    if (identity.isRemoved) return wrong("its disk records its removal");
-    if (identity.doubt === "damaged" || identity.doubt === "unfit")
-      return wrong(`it needs replacement (${identity.doubt})`);
-    if (identity.doubt === "moved" || identity.leavesEpoch)
-      broken("a moved directory leaves its epoch", `${name} starts at a new address, in its old epoch`);
+    if (lacksIdentity) return failStart("a part of its data is lost");
+    if (identity?.memberId !== memberId || cluster?.id !== clusterId)
+      return failStart("that identity isn't on its disk");
+    if (identity.isRemoved) return failStart("its disk records its removal");
+    if (identity.replacementReason === "damaged" || identity.replacementReason === "unfit")
+      return failStart(`it needs replacement (${identity.replacementReason})`);
+    if (identity.replacementReason === "moved" || identity.needsNewEpoch)
+      throwViolation("a moved directory leaves its epoch", `${name} starts at a new address, in its old epoch`);
     this.requireVotersStarted(cluster);
     this.#startedIds.add(memberId);
     return { identity, cluster };
@@ -158,20 +165,20 @@ export class JoinJudge {
   /** Checks that a machine that serves clients has all entries that were committed before it started to join. */
   requireCaughtUp({ name, member, directory: { identity } }: JoinMachine): void {
     const missed = (identity && this.#missedEntries.get(identity)) ?? 0;
-    if (member !== undefined && member.served.replica.lastIndex < missed)
-      broken("a newcomer catches up before it serves", `${name} serves clients, but lacks entry ${missed}`);
+    if (member !== undefined && member.replicated.replica.lastIndex < missed)
+      throwViolation("a newcomer catches up before it serves", `${name} serves clients, but lacks entry ${missed}`);
   }
 
   /** Checks that a directory that had a generated member ID still has either that ID or an identity file. */
-  requireId({ name, directory: { drawnId, identity } }: JoinMachine): void {
+  requireId({ name, directory: { provisionalId: drawnId, identity } }: JoinMachine): void {
     if (drawnId === undefined && identity === undefined)
-      broken("a directory keeps its id", `${name} deleted its generated ID before writing its identity file`);
+      throwViolation("a directory keeps its id", `${name} deleted its generated ID before writing its identity file`);
   }
 
   /** Checks that a member with data never reports being empty, which could make peers bootstrap a new cluster. */
-  answered({ name, directory }: JoinMachine, response: Buffer): void {
-    if (directory.identity?.firsts.has("a first acknowledgement") && response.includes('"isBlank":true'))
-      broken(
+  checkResponse({ name, directory }: JoinMachine, response: Buffer): void {
+    if (directory.identity?.completedSteps.has("a first acknowledgement") && response.includes('"isBlank":true'))
+      throwViolation(
         "a member with data never calls itself blank",
         `${name} reports no Raft state, although it has acknowledged entries`,
       );
@@ -183,13 +190,14 @@ export class JoinJudge {
     request: JoinRequest,
     handle: () => Promise<JoinOutcome>,
   ): Promise<JoinOutcome> {
-    if (request.name === STRANGER) broken("joining needs the secret", `${name} handles the request of an impostor`);
+    if (request.name === STRANGER)
+      throwViolation("joining needs the secret", `${name} handles the request of an impostor`);
     const { formerId } = request;
-    if (formerId !== undefined && server !== undefined) this.noteTwin(formerId, server);
-    const quorum = this.clusterOf(directory.identity?.clusterId)?.quorumOf(this.#parts.machines);
+    if (formerId !== undefined && server !== undefined) this.recordTwinRequest(formerId, server);
+    const quorum = this.clusterOf(directory.identity?.clusterId)?.quorumStateOf(this.#context.machines);
     const outcome = await handle();
     if (outcome.type === "admitted" && quorum === "lost")
-      broken("without a quorum nothing changes", `${name} admitted ${request.name} after its quorum was lost`);
+      throwViolation("without a quorum nothing changes", `${name} admitted ${request.name} after its quorum was lost`);
     return outcome;
   }
 
@@ -198,76 +206,86 @@ export class JoinJudge {
    * members are exempt, because at cluster version 1 they become voters immediately.
    */
   requireVotersStarted(cluster: ClusterHistory): void {
-    const { addedByHand } = this.#parts;
-    const voters = cluster.membershipsOn(this.#parts.machines).flatMap((membership) => membership.voters);
+    const { addedByHand } = this.#context;
+    const voters = cluster.membershipsOn(this.#context.machines).flatMap((membership) => membership.voters);
     const id = voters
       .map(memberIdOf)
       .find((voter) => !this.#startedIds.has(voter) && !cluster.isInitialMember(voter) && !addedByHand.has(voter));
     if (id !== undefined)
-      broken("a newcomer votes only after its start", `member ${idText(id)} is a voter, but has never started`);
+      throwViolation("a newcomer votes only after its start", `member ${idText(id)} is a voter, but has never started`);
   }
 
-  #began(machine: JoinMachine, identity: StoredIdentity): ClusterHistory {
-    const { machines, committed } = this.#parts;
-    const rivals = this.clusters.flatMap((cluster) => cluster.holdersAmong(machines));
-    if (this.clusters.length > 0 && rivals.length === 0) this.exclude("excluded: every disk wiped");
-    for (const rival of rivals) this.#requireUnreachable(machine, rival);
-    if (rivals.length > 0) this.exclude("excluded: all seeds wiped, the other members down or cut off");
+  #registerCluster(machine: JoinMachine, identity: StoredIdentity): ClusterHistory {
+    const { machines, committed } = this.#context;
+    const existingMembers = this.clusters.flatMap((cluster) => cluster.machinesWithData(machines));
+    if (this.clusters.length > 0 && existingMembers.length === 0) this.exclude("excluded: every disk wiped");
+    for (const existing of existingMembers) this.#requireUnreachable(machine, existing);
+    if (existingMembers.length > 0) this.exclude("excluded: all seeds wiped, the other members down or cut off");
     const cluster: ClusterHistory = new ClusterHistory(identity, (command) => {
-      if (command.type === "member-remove") this.#removed(command.id);
+      if (command.type === "member-remove") this.#checkRemoval(command.id);
       committed(cluster, command);
     });
     this.clusters.push(cluster);
     return cluster;
   }
 
-  /** Checks that `founder`, which bootstraps a second cluster, could not know that `rival` belongs to the first. */
-  #requireUnreachable(founder: JoinMachine, rival: JoinMachine): void {
-    const { timeline, peers } = this.#parts;
+  /** Checks that `founder`, which bootstraps a second cluster, could not know that `existing` belongs to the first. */
+  #requireUnreachable(founder: JoinMachine, existing: JoinMachine): void {
+    const { timeline, peers } = this.#context;
     const { now } = timeline.queue;
-    const { identity } = rival.directory;
+    const { identity } = existing.directory;
     const { initialPeers } = founder;
-    const second = (why: string): never =>
-      broken("there is one cluster", `${founder.name} bootstraps a second cluster, although ${rival.name} ${why}`);
+    const failSecondCluster = (why: string): never =>
+      throwViolation(
+        "there is one cluster",
+        `${founder.name} bootstraps a second cluster, although ${existing.name} ${why}`,
+      );
     // Announcements go to the addresses in the flags and the log, so they may miss a host that has moved.
     if (founder.peerUrls[0] !== peerUrlOf(founder.name)) return;
     if (identity !== undefined && this.clusterOf(identity.clusterId)?.isInitialMember(identity.memberId))
-      second("is an initial member of the first cluster and still has its disk");
-    if (initialPeers.includes(rival.name) && (identity?.sinceMs ?? now) < now - ROUND_MS_MAX)
-      second("is listed in --initial-cluster and has data");
+      failSecondCluster("is an initial member of the first cluster and still has its disk");
+    if (initialPeers.includes(existing.name) && (identity?.sinceMs ?? now) < now - ROUND_MS_MAX)
+      failSecondCluster("is listed in --initial-cluster and has data");
     // Even an outdated --initial-cluster lists the first host, whose confirmation is at most one round old.
-    const isListed = rival.initialPeers.includes(founder.name);
+    const isListed = existing.initialPeers.includes(founder.name);
     const listener = isListed ? founder.name : (initialPeers[0] ?? "");
     const sinceMs = now - ANNOUNCED_MS - (isListed ? 0 : ROUND_MS_MAX);
-    if ((rival.member?.sinceMs ?? now) > sinceMs - peers.lookupMsMax) return;
+    if ((existing.member?.sinceMs ?? now) > sinceMs - peers.lookupMsMax) return;
     const requestMs = sinceMs - REQUEST_MS_MAX;
-    if (peers.tcp.network.calmSinceMs(rival.name, listener) >= requestMs) return;
-    if (peers.wasStopped({ from: rival.name, to: listener }, requestMs)) return;
-    second(`runs as a member of the first cluster, and can reach ${listener}`);
+    if (peers.tcp.network.faultFreeSinceMs(existing.name, listener) >= requestMs) return;
+    if (peers.wasBlocked({ from: existing.name, to: listener }, requestMs)) return;
+    failSecondCluster(`runs as a member of the first cluster, and can reach ${listener}`);
   }
 
   /**
    * Checks a committed removal. A join may remove a member whose disk still exists only at a twin's request, and only
    * while the leader has no connection to that member.
    */
-  #removed(id: MemberId): void {
-    const { machines, timeline } = this.#parts;
+  #checkRemoval(id: MemberId): void {
+    const { machines, timeline } = this.#context;
     const holder = machines.find(
-      ({ directory: { identity } }) => identity?.memberId === id && !identity.isRemoved && identity.doubt === undefined,
+      ({ directory: { identity } }) =>
+        identity?.memberId === id && !identity.isRemoved && identity.replacementReason === undefined,
     );
-    if (holder === undefined || this.removedByHand.has(id)) return;
+    if (holder === undefined || this.manuallyRemoved.has(id)) return;
     const member = `member ${idText(id)} on ${holder.name}`;
-    const requests = this.#twins.get(id);
+    const requests = this.#twinRequests.get(id);
     if (requests === undefined)
-      broken("a join removes only a former self", `${member} is removed, although no newer process has asked for that`);
+      throwViolation(
+        "a join removes only a former self",
+        `${member} is removed, although no newer process has asked for that`,
+      );
     const wasConnected = requests.every(
       ({ atMs, leader }) => (leader.member?.peers.activeForMs(id) ?? -1) >= timeline.queue.now - atMs,
     );
     if (wasConnected)
-      broken("a join removes no connected member", `${member} is removed, although it is connected to the leader`);
+      throwViolation(
+        "a join removes no connected member",
+        `${member} is removed, although it is connected to the leader`,
+      );
   }
 }
 
-function broken(rule: JoinRule, detail: string): never {
+function throwViolation(rule: JoinRule, detail: string): never {
   throw new RuleBroken("ghost", rule, detail);
 }

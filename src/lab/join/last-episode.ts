@@ -4,15 +4,15 @@ import { JOIN_VERSION } from "../../db/join/index.ts";
 import { mountLogsLate, mountLogTooLate, mountVolumesLate } from "./late-mounts.ts";
 import { damageBeyondBudget, damageWithoutSpace, returnAfterRemoval, rollOutFaultyRelease } from "./repair-limits.ts";
 import { restoreNewestLast, restoreTogether } from "./restored-volumes.ts";
-import type { Scene } from "./scene.ts";
+import type { EpisodeContext } from "./scene.ts";
 import type { EpisodeKind } from "./situations.ts";
 import type { JoinStage } from "./stage.ts";
-import { type Waiting, wait } from "./waiting.ts";
+import { type VirtualWait, wait } from "./waiting.ts";
 
 /** Long enough for connections to recover from earlier faults. */
-const CALM_MS = 3000;
+const SETTLE_MS = 3000;
 
-const EPISODES: Readonly<Record<EpisodeKind, { play(scene: Scene): Waiting; hostsMin: number }>> = {
+const EPISODES: Readonly<Record<EpisodeKind, { play(scene: EpisodeContext): VirtualWait; hostsMin: number }>> = {
   "restored volumes, the newest last": { play: restoreNewestLast, hostsMin: 3 },
   "restored volumes, all together": { play: restoreTogether, hostsMin: 3 },
   "late volumes": { play: mountVolumesLate, hostsMin: 3 },
@@ -25,20 +25,20 @@ const EPISODES: Readonly<Record<EpisodeKind, { play(scene: Scene): Waiting; host
 };
 
 /** Runs the planned episode if its preconditions are met. Throws RuleBroken on a violation. */
-export function* playLastEpisode(stage: JoinStage): Waiting {
+export function* playLastEpisode(stage: JoinStage): VirtualWait {
   const { plan, machines, counts, peers, timeline } = stage;
   const kind = plan.lastEpisode;
   if (kind === undefined || machines.length < EPISODES[kind].hostsMin) return;
   if (counts["runs that end with every host a voter"] === 0) return;
-  while (peers.staleLanes.length > 0) yield;
-  yield* wait(stage, CALM_MS);
-  if (machines.some(({ member }) => !member?.isReady || member.served.clusterVersion < JOIN_VERSION)) return;
+  while (peers.halfOpenLanes.length > 0) yield;
+  yield* wait(stage, SETTLE_MS);
+  if (machines.some(({ member }) => !member?.isReady || member.replicated.clusterVersion < JOIN_VERSION)) return;
   const random = timeline.random("last episode");
   const [first, ...majority] = random.shuffle(machines);
   if (first === undefined) return;
-  const further = majority.splice(0, random.integer({ from: 0, to: Math.ceil(machines.length / 2) - 2 }));
-  for (const { directory } of machines) directory.forgetRepairs();
+  const restOfMinority = majority.splice(0, random.integer({ from: 0, to: Math.ceil(machines.length / 2) - 2 }));
+  for (const { directory } of machines) directory.resetRepairBudget();
   stage.annotate(kind);
-  yield* EPISODES[kind].play({ stage, random, minority: [first, ...further], majority });
+  yield* EPISODES[kind].play({ stage, random, minority: [first, ...restOfMinority], majority });
   counts[`episodes: ${kind}`]++;
 }

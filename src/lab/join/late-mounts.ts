@@ -6,9 +6,9 @@ import { idText } from "../../db/member/index.ts";
 import { DATA_LAYOUT } from "../engine/index.ts";
 import { DATA_DIRECTORY } from "./directory.ts";
 import type { JoinMachine } from "./machine.ts";
-import { recovery } from "./recovery.ts";
-import { broken, drawVictims, identityOn, idOn, noteVictims, type Scene } from "./scene.ts";
-import { expect, type Waiting, wait } from "./waiting.ts";
+import { awaitRecovery } from "./recovery.ts";
+import { type EpisodeContext, identityOn, idOn, pickVictims, recordVictimCoverage, throwViolation } from "./scene.ts";
+import { expectEventually, type VirtualWait, wait } from "./waiting.ts";
 
 const RULE = "a late disk costs no data";
 const LATE_MS_MAX = 6000;
@@ -21,12 +21,12 @@ const LAST_LATE_MS_MAX = 2500;
 const MOUNT_MS = 30_000;
 
 /** Mounts some or all data volumes late. The first host boots only after the other volumes have been mounted. */
-export function* mountVolumesLate(scene: Scene): Waiting {
+export function* mountVolumesLate(scene: EpisodeContext): VirtualWait {
   const { stage, random } = scene;
-  const victims = drawVictims(scene);
+  const victims = pickVictims(scene);
   const ids = new Map(victims.map((machine) => [machine, idOn(machine)]));
   // A member that starts without its volume may be replaced like one that has lost it.
-  for (const id of ids.values()) stage.judge.removedByHand.add(id);
+  for (const id of ids.values()) stage.judge.manuallyRemoved.add(id);
   const boots = victims.map((machine) => ({ machine, ...unmount(scene, machine, DATA_DIRECTORY) }));
   const last = boots.find(({ machine }) => machine === stage.machines[0]);
   for (const group of [boots.filter((boot) => boot !== last), boots.filter((boot) => boot === last)]) {
@@ -43,17 +43,17 @@ export function* mountVolumesLate(scene: Scene): Waiting {
     }
     yield* wait(stage, lateMsMax);
   }
-  yield* recovery(stage);
+  yield* awaitRecovery(stage);
   for (const [machine, id] of ids)
     if (idOn(machine) !== id && !machine.directory.files.exists(`${DATA_LAYOUT.member}.removed-${idText(id)}`))
-      broken(RULE, `the volume of ${machine.name} has lost its identity`);
+      throwViolation(RULE, `the volume of ${machine.name} has lost its identity`);
 }
 
-export function mountLogsLate(scene: Scene): Waiting {
-  return requireLogsInTime(scene, drawVictims(scene));
+export function mountLogsLate(scene: EpisodeContext): VirtualWait {
+  return requireLogsInTime(scene, pickVictims(scene));
 }
 
-function* requireLogsInTime(scene: Scene, victims: readonly JoinMachine[]): Waiting {
+function* requireLogsInTime(scene: EpisodeContext, victims: readonly JoinMachine[]): VirtualWait {
   const { stage, random } = scene;
   const ids = new Map(victims.map((machine) => [machine, idOn(machine)]));
   for (const machine of ids.keys()) {
@@ -62,9 +62,10 @@ function* requireLogsInTime(scene: Scene, victims: readonly JoinMachine[]): Wait
     stage.timeline.queue.after(random.float() * LATE_MS_MAX, mount);
   }
   yield* wait(stage, LATE_MS_MAX);
-  yield* recovery(stage);
+  yield* awaitRecovery(stage);
   for (const [machine, id] of ids)
-    if (idOn(machine) !== id) broken(RULE, `${machine.name} is replaced, although its WAL disk was mounted in time`);
+    if (idOn(machine) !== id)
+      throwViolation(RULE, `${machine.name} is replaced, although its WAL disk was mounted in time`);
 }
 
 /**
@@ -73,9 +74,9 @@ function* requireLogsInTime(scene: Scene, victims: readonly JoinMachine[]): Wait
  * 2. The disks are mounted, so the old WALs hide the new WALs, and the members are replaced again.
  * 3. The disks are late again. The members must not mistake the WALs on the mount points for their own.
  */
-export function* mountLogTooLate(scene: Scene): Waiting {
+export function* mountLogTooLate(scene: EpisodeContext): VirtualWait {
   const { stage, random } = scene;
-  const boots = noteVictims(stage, scene.minority).map((machine) => ({
+  const boots = recordVictimCoverage(stage, scene.minority).map((machine) => ({
     machine,
     id: idOn(machine),
     ...unmountLog(scene, machine),
@@ -83,28 +84,32 @@ export function* mountLogTooLate(scene: Scene): Waiting {
   for (const { start } of boots) start();
   yield* wait(stage, MOUNT_MS - 1000);
   for (const { machine, id } of boots)
-    if (idOn(machine) !== id) broken(RULE, `${machine.name} doesn't wait for its WAL disk`);
-  yield* expect(stage, { rule: RULE, expected: "the members without logs are replaced" }, () =>
+    if (idOn(machine) !== id) throwViolation(RULE, `${machine.name} doesn't wait for its WAL disk`);
+  yield* expectEventually(stage, { rule: RULE, expected: "the members without logs are replaced" }, () =>
     boots.every(({ machine }) => machine.member?.isReady),
   );
-  yield* recovery(stage);
+  yield* awaitRecovery(stage);
   for (const { machine, mount } of boots) {
     const start = machine.crash("reboot", random);
     mount();
-    machine.directory.distrust("damaged");
+    machine.directory.markForReplacement("damaged");
     start();
   }
-  yield* recovery(stage);
+  yield* awaitRecovery(stage);
   yield* requireLogsInTime(scene, scene.minority);
 }
 
-function unmountLog(scene: Scene, machine: JoinMachine): ReturnType<typeof unmount> {
+function unmountLog(scene: EpisodeContext, machine: JoinMachine): ReturnType<typeof unmount> {
   machine.settings = { ...machine.settings, walDir: DATA_LAYOUT.wal };
   return unmount(scene, machine, DATA_LAYOUT.wal);
 }
 
 /** Crashes the machine and unmounts `directory`. The machine stays down until `start` is called. */
-function unmount({ stage, random }: Scene, machine: JoinMachine, directory: string): { start(): void; mount(): void } {
+function unmount(
+  { stage, random }: EpisodeContext,
+  machine: JoinMachine,
+  directory: string,
+): { start(): void; mount(): void } {
   const start = machine.crash("power failure", random);
   const mount = machine.directory.files.unmount(directory);
   machine.inspectDirectory();

@@ -5,7 +5,7 @@ import { type Peer, peerClusterId } from "../../db/join/index.ts";
 import type { MemberIdentity, ServerConfigError, UndecidedCause } from "../../server/start/index.ts";
 import {
   type DiskCondition,
-  type DiskPace,
+  type DiskTiming,
   type Incarnation,
   type InitialCluster,
   PEER_SECRET,
@@ -32,7 +32,7 @@ const STALL = { chance: 0.3, msMax: 400 };
 /**
  * An operator error in the flags. "restore" bootstraps a single-member cluster, as restoring only this member would.
  */
-type Mistake =
+type OperatorError =
   | { readonly type: "force"; readonly despiteLeader: boolean }
   | { readonly type: "restore" }
   | { readonly type: "other cluster"; readonly differs: "name" | "token" };
@@ -52,9 +52,9 @@ export interface MachineContext {
   /** Creates the observer for a starting process. */
   probe(machine: JoinMachine, incarnation: Incarnation): ServerProbe;
   /** Called when the machine's directory has a new identity. */
-  identified(machine: JoinMachine, identity: StoredIdentity): void;
+  onNewIdentity(machine: JoinMachine, identity: StoredIdentity): void;
   /** Called when the machine's server has refused to start. */
-  refused(machine: JoinMachine, error: ServerConfigError): void;
+  onStartRefused(machine: JoinMachine, error: ServerConfigError): void;
 }
 
 export class JoinMachine implements Peer {
@@ -62,7 +62,7 @@ export class JoinMachine implements Peer {
   /** The value of --name. */
   memberName: string;
   /** The operator error to apply at the next start. */
-  mistake: Mistake | undefined;
+  operatorError: OperatorError | undefined;
   directory = new WatchedDirectory();
   /** The injected disk latency, which persists across crashes. See bad-disks.ts. */
   readonly diskCondition: DiskCondition = { logDelayMs: 0, storeHangs: false };
@@ -96,7 +96,7 @@ export class JoinMachine implements Peer {
   }
 
   /** Whether --initial-cluster listed only this machine at the latest start. */
-  get isOwnOnlySeed(): boolean {
+  get listsOnlyItself(): boolean {
     return this.initialPeers.join() === this.name;
   }
 
@@ -110,22 +110,23 @@ export class JoinMachine implements Peer {
   }
 
   /** Whether the server is running but has no usable identity yet. */
-  get isNewcomer(): boolean {
+  get isJoining(): boolean {
     const { identity, isForeign } = this.directory;
-    const isUsable = identity?.isRemoved === false && identity.doubt === undefined && !identity.leavesEpoch;
+    const isUsable =
+      identity?.isRemoved === false && identity.replacementReason === undefined && !identity.needsNewEpoch;
     return this.server !== undefined && this.server.member === undefined && !isUsable && !isForeign;
   }
 
   /** Returns the current configuration, without any operator error. */
   config(): VirtualConfig {
     const { plan, machines } = this.#context;
-    const seeds = machines.filter(({ name }) => this.#context.initialPeers().includes(name));
+    const initialMembers = machines.filter(({ name }) => this.#context.initialPeers().includes(name));
     const replicaLimits = plan.hasShortLogs ? SHORT_LOGS : {};
     return {
       ...virtualConfig(this.name, { names: [], state: this.state }, { replicaLimits }),
       name: this.memberName,
       initialAdvertisePeerUrls: this.peerUrls,
-      initialCluster: seeds.map(({ memberName, peerUrls }) => ({ name: memberName, peerUrls })),
+      initialCluster: initialMembers.map(({ memberName, peerUrls }) => ({ name: memberName, peerUrls })),
       clusterSize: plan.clusterSize,
       ...this.settings,
     };
@@ -158,7 +159,7 @@ export class JoinMachine implements Peer {
     const { timeline } = this.#context;
     try {
       const identity = this.directory.refresh(timeline.queue.now, (found) => this.#isForeign(found));
-      if (identity !== undefined) this.#context.identified(this, identity);
+      if (identity !== undefined) this.#context.onNewIdentity(this, identity);
     } catch (error) {
       timeline.fail(error); // the caller may be a process that has just crashed, whose errors are dropped
     }
@@ -173,36 +174,36 @@ export class JoinMachine implements Peer {
       api: undefined,
       secret: this.secret,
       isFaultyRelease: this.isFaultyRelease,
-      isDamaged: this.directory.identity?.doubt === "damaged",
+      isDamaged: this.directory.identity?.replacementReason === "damaged",
       disk: this.directory.files,
-      pace: { ...diskPace(plan), condition: this.diskCondition },
+      pace: { ...diskTiming(plan), condition: this.diskCondition },
       peers,
       transportJudge: {
-        watch: (...args) => (this.#inspected().isForeign ? args[0] : transportJudge.watch(...args)),
+        watch: (...args) => (this.#refreshedDirectory().isForeign ? args[0] : transportJudge.watch(...args)),
       },
       probe: this.#context.probe(this, incarnation),
     });
     this.server = server;
-    incarnation.atDeath(() => {
+    incarnation.onDeath(() => {
       this.server = undefined;
     });
-    server.run((why) => this.#exited(why, incarnation.random));
+    server.run((why) => this.#onExit(why, incarnation.random));
   }
 
-  #inspected(): WatchedDirectory {
+  #refreshedDirectory(): WatchedDirectory {
     this.inspectDirectory();
     return this.directory;
   }
 
   #isForeign(identity: MemberIdentity): boolean {
     const { foreignIds } = this.#context;
-    if (identity.forcing === true || (this.mistake !== undefined && this.mistake.type !== "force"))
+    if (identity.forcing === true || (this.operatorError !== undefined && this.operatorError.type !== "force"))
       foreignIds.add(peerClusterId(identity));
     return foreignIds.has(peerClusterId(identity));
   }
 
   #mistakenFlags(): Partial<VirtualConfig> {
-    const { mistake, memberName, peerUrls } = this;
+    const { operatorError: mistake, memberName, peerUrls } = this;
     if (mistake === undefined) return {};
     if (mistake.type === "force") return { forceNewCluster: true, forceDespiteLeader: mistake.despiteLeader };
     const name = mistake.type === "other cluster" && mistake.differs === "name" ? "other" : memberName;
@@ -216,18 +217,18 @@ export class JoinMachine implements Peer {
     return mistake.differs === "token" ? { ...alone, initialClusterToken: "other", isTokenExplicit: true } : alone;
   }
 
-  #exited(why: ServerExit, random: Prng): void {
+  #onExit(why: ServerExit, random: Prng): void {
     const isRefusal = typeof why !== "string";
     if (why === "faulty release") this.#context.counts["starts: failed by a faulty release"]++;
-    if (isRefusal) this.#context.refused(this, why);
+    if (isRefusal) this.#context.onStartRefused(this, why);
     const restart = this.#process.holdDown(isRefusal ? "refused to start" : why);
     this.#context.timeline.queue.after(random.float() * RESTART_MS_MAX, restart);
   }
 }
 
-export function diskPace({ hasStallingDisks }: JoinPlan): DiskPace {
+export function diskTiming({ hasStallingDisks }: JoinPlan): DiskTiming {
   return {
-    drawSyncMs(random) {
+    randomSyncMs(random) {
       const isStalled = hasStallingDisks && random.chance(STALL.chance);
       return random.float() * (isStalled ? STALL.msMax : SYNC_MS_MAX);
     },

@@ -5,11 +5,11 @@ import { DATA_LAYOUT, peerUrlOf } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { WatchedDirectory } from "./directory.ts";
 import type { JoinMachine } from "./machine.ts";
-import { recovery } from "./recovery.ts";
+import { awaitRecovery } from "./recovery.ts";
 import type { JoinStage } from "./stage.ts";
 
 /** The time allowed for detecting a rival cluster: reconnecting, receiving its announcement, and querying it. */
-const RIVAL_MS_MAX = 12_000;
+const CONFLICT_DETECTION_MS_MAX = 12_000;
 /** How long to wait for a leader. The cluster may have lost its quorum permanently. */
 const LEADERLESS_MS_MAX = 5000;
 /** The delay before routine interventions, which gives the cluster time to recover automatically. */
@@ -18,9 +18,9 @@ const UNATTENDED_MS = 20_000;
 /** Waits for the cluster to recover, and intervenes where necessary. Throws RuleBroken on a violation. */
 export function* recoveryWithOperator(stage: JoinStage): Generator<void, void> {
   yield* awaitUnready(stage);
-  const lateMs = stage.nowMs + UNATTENDED_MS;
-  for (const _ of recovery(stage)) {
-    if (stage.nowMs > lateMs) {
+  const interveneAtMs = stage.nowMs + UNATTENDED_MS;
+  for (const _ of awaitRecovery(stage)) {
+    if (stage.nowMs > interveneAtMs) {
       finishMove(stage);
       removeDeletedClone(stage);
     }
@@ -35,13 +35,13 @@ function* awaitUnready(stage: JoinStage): Generator<void, void> {
   const sinceMs = stage.nowMs;
   const foreign = stage.machines.filter(({ directory }) => directory.isForeign);
   for (const machine of foreign) {
-    for (let ledMs = sinceMs; !machine.server?.member?.peers.hasRival; yield) {
-      const leader = stage.leaderOf()?.member?.served.replica;
-      if (leader === undefined) ledMs = stage.nowMs;
+    for (let leaderSinceMs = sinceMs; !machine.server?.member?.peers.hasRival; yield) {
+      const leader = stage.leaderOf()?.member?.replicated.replica;
+      if (leader === undefined) leaderSinceMs = stage.nowMs;
       if (leader === undefined && stage.nowMs - sinceMs > LEADERLESS_MS_MAX) return;
       const isListed = leader?.members().some(({ peerUrls }) => peerUrls.join() === machine.peerUrls.join()) ?? true;
       if (!isListed || foreign.length > 1 || !machine.directory.isForeign) return;
-      if (stage.nowMs - ledMs > RIVAL_MS_MAX)
+      if (stage.nowMs - leaderSinceMs > CONFLICT_DETECTION_MS_MAX)
         throw new RuleBroken(
           "liveness",
           "of two clusters, one is ready",
@@ -57,7 +57,10 @@ function* awaitUnready(stage: JoinStage): Generator<void, void> {
  * be restarted with the new address so that they contact the moved member.
  */
 function finishMove({ machines, judge, timeline }: JoinStage): void {
-  const moved = machines.find(({ isOwnOnlySeed, directory }) => directory.identity?.doubt === "moved" && isOwnOnlySeed);
+  const moved = machines.find(
+    ({ listsOnlyItself: isOwnOnlySeed, directory }) =>
+      directory.identity?.replacementReason === "moved" && isOwnOnlySeed,
+  );
   if (moved === undefined) return;
   const isOutdated = ({ server }: JoinMachine): boolean =>
     server?.config.initialCluster.some((seed) => sharesUrl(seed, moved)) === false;
@@ -71,37 +74,41 @@ function finishMove({ machines, judge, timeline }: JoinStage): void {
 function removeDeletedClone(stage: JoinStage): void {
   const leader = stage.leaderOf();
   const isCopy = ({ name }: { name: string }, member: Peer) => sharesUrl(member, { peerUrls: [peerUrlOf(name)] });
-  const clone = leader?.member?.served.replica
+  const clone = leader?.member?.replicated.replica
     .members()
-    .find((one) => stage.bystanders.some((host) => isCopy(host, one)));
+    .find((one) => stage.uncheckedProcesses.some((host) => isCopy(host, one)));
   if (leader === undefined || clone === undefined) return;
   stage.judge.exclude("excluded: a name listed at another address");
-  stage.judge.removedByHand.add(clone.id);
-  stage.operate({ type: "member-remove", id: clone.id, by: "cluster" }, leader);
+  stage.judge.manuallyRemoved.add(clone.id);
+  stage.runOperatorCommand({ type: "member-remove", id: clone.id, by: "cluster" }, leader);
 }
 
 /** Disarms a CORRUPT alarm that cannot clear automatically, because replacing a member needs a healthy majority. */
 function disarmWithoutMajority(stage: JoinStage): void {
   const leader = stage.leaderOf();
-  const replica = leader?.member?.served.replica;
+  const replica = leader?.member?.replicated.replica;
   const alarm = replica?.alarms().find(({ type }) => type === "corrupt");
   if (leader === undefined || replica === undefined || alarm === undefined) return;
   const voters = replica.voters();
   const others = stage.machines
     .flatMap(({ directory }) => directory.identity ?? [])
     .filter(({ memberId }) => voters.includes(memberId) && memberId !== alarm.memberId);
-  const sound = others.filter(({ doubt }) => doubt === undefined);
-  if (sound.length === others.length || sound.length > voters.length / 2 || !voters.includes(alarm.memberId)) return;
+  const healthy = others.filter(({ replacementReason: doubt }) => doubt === undefined);
+  if (healthy.length === others.length || healthy.length > voters.length / 2 || !voters.includes(alarm.memberId))
+    return;
   stage.judge.exclude("excluded: a CORRUPT alarm without a sound majority");
-  stage.operate({ type: "alarm", action: "deactivate", alarm, by: "cluster" }, leader);
+  stage.runOperatorCommand({ type: "alarm", action: "deactivate", alarm, by: "cluster" }, leader);
 }
 
 function intervene(stage: JoinStage, machine: JoinMachine): void {
   const { judge, timeline } = stage;
   const { identity, isForeign } = machine.directory;
-  const isLeftOver = identity?.doubt !== undefined && identity.clusterId !== judge.clusters.at(-1)?.id;
-  const leading = stage.leaderOf()?.directory.identity;
-  const predatesEpoch = identity?.doubt === "rolled back" && leading !== undefined && identity.epoch !== leading.epoch;
+  const isLeftOver = identity?.replacementReason !== undefined && identity.clusterId !== judge.clusters.at(-1)?.id;
+  const leaderIdentity = stage.leaderOf()?.directory.identity;
+  const predatesEpoch =
+    identity?.replacementReason === "rolled back" &&
+    leaderIdentity !== undefined &&
+    identity.epoch !== leaderIdentity.epoch;
   if (isForeign || isLeftOver || predatesEpoch) {
     judge.exclude("excluded: a directory of another cluster or epoch");
     machine.reboot("emptied by hand", timeline.random("operator"));
@@ -109,15 +116,15 @@ function intervene(stage: JoinStage, machine: JoinMachine): void {
   }
   if (machine.waitCause === "budget" && machine.directory.files.exists(DATA_LAYOUT.repairs)) {
     judge.exclude("excluded: more damage than the budget repairs");
-    machine.directory.forgetRepairs();
+    machine.directory.resetRepairBudget();
   }
-  const namesake = stage
+  const sameNameMember = stage
     .leaderOf()
-    ?.member?.served.replica.members()
+    ?.member?.replicated.replica.members()
     .find(({ name, peerUrls }) => name === machine.memberName && peerUrls.join() !== machine.peerUrls.join());
-  const hasItsData = identity !== undefined && identity.memberId === namesake?.id;
-  if (namesake === undefined || hasItsData || machine.state !== "auto") return;
+  const hasItsData = identity !== undefined && identity.memberId === sameNameMember?.id;
+  if (sameNameMember === undefined || hasItsData || machine.state !== "auto") return;
   judge.exclude("excluded: a name listed at another address");
-  judge.removedByHand.add(namesake.id);
-  stage.operate({ type: "member-remove", id: namesake.id, by: "cluster" }, machine);
+  judge.manuallyRemoved.add(sameNameMember.id);
+  stage.runOperatorCommand({ type: "member-remove", id: sameNameMember.id, by: "cluster" }, machine);
 }

@@ -27,7 +27,7 @@ const INCIDENTS = { fromMs: 4000, furtherMs: 4000 };
 const LATE_STEPS = STEPS.slice(STEPS.indexOf("moving aside"));
 
 /** Long enough for wiped initial members to bootstrap a separate cluster. */
-export const SEEDS_ALONE_MS = 5500;
+export const SEPARATE_BOOTSTRAP_MS = 5500;
 
 export type JoinFaultKind = (typeof FAULT_KINDS)[number] | "wipe seeds" | "remove and wipe seeds";
 
@@ -35,7 +35,7 @@ export type JoinFaultKind = (typeof FAULT_KINDS)[number] | "wipe seeds" | "remov
  * From `atMs` on, the first `hosts` hosts run. A process that starts has the first `initialPeers` of them in
  * --initial-cluster.
  */
-export interface Size {
+export interface GrowthStage {
   readonly atMs: number;
   readonly hosts: number;
   readonly initialPeers: number;
@@ -45,7 +45,7 @@ export interface JoinPlan {
   /** Whether hosts use --initial-cluster-state=auto. If false, all hosts are initial members with the state `new`. */
   readonly isAuto: boolean;
   /** The cluster's growth stages in chronological order. `hosts` and `initialPeers` never decrease. */
-  readonly sizes: readonly Size[];
+  readonly sizes: readonly GrowthStage[];
   /** Each host first starts within this time after the growth stage that adds it. */
   readonly startSpreadMs: number;
   /** The length of the phase with faults. */
@@ -74,39 +74,40 @@ export interface JoinPlan {
 }
 
 /** Generates a random plan. If `hosts` is given, it fixes the number of hosts. */
-export function drawJoinPlan(random: Prng, hosts: number | undefined): JoinPlan {
+export function generateJoinPlan(random: Prng, hosts: number | undefined): JoinPlan {
   const isAuto = random.chance(0.85);
   const mayLoseQuorum = isAuto && random.chance(0.2);
   // In a cluster of two, every loss costs the quorum.
   const fixed = hosts ?? (mayLoseQuorum && random.chance(0.4) ? 2 : undefined);
   const grows = isAuto && fixed === undefined && random.chance(0.3);
-  const sizes = grows ? drawGrowth(random) : [drawSize(random, { fixed, isAuto })];
+  const sizes = grows ? randomGrowth(random) : [randomSize(random, { fixed, isAuto })];
   const faultsMs =
     (sizes.at(-1)?.atMs ?? 0) + random.integer(isAuto ? { from: 8000, to: 14_000 } : { from: 1000, to: 5000 });
   const kinds: JoinFaultKind[] = [
     random.pick(["wipe", "wipe", "remove"] as const),
     ...FAULT_KINDS.filter(() => random.chance(0.5)),
   ];
-  const drawn = Array.from({ length: random.integer({ from: 1, to: 8 }) }, () =>
+  const chosenKinds = Array.from({ length: random.integer({ from: 1, to: 8 }) }, () =>
     random.pick(isAuto ? kinds : KINDS_WITHOUT_AUTO),
   );
-  const wipesSeeds =
+  const wipesInitialMembers =
     isAuto && random.chance(sizes.some(({ hosts, initialPeers }) => hosts > initialPeers) ? 0.3 : 0.03);
-  const hasIncidents = isAuto && !mayLoseQuorum && !wipesSeeds && random.chance(0.7);
+  const hasIncidents = isAuto && !mayLoseQuorum && !wipesInitialMembers && random.chance(0.7);
   const incidents = Array.from({ length: hasIncidents ? random.integer({ from: 1, to: 4 }) : 0 }, () => ({
     kind: random.pick(INCIDENT_KINDS),
     atMs: random.integer({ from: INCIDENTS.fromMs, to: faultsMs }),
   }));
   const furtherMs = hasIncidents ? INCIDENTS.furtherMs : 0;
   // Bias faults towards later times, when a cluster exists, and schedule the most destructive fault last.
-  const faults = drawn.map((kind) => ({ kind, atMs: (faultsMs + furtherMs) * Math.cbrt(random.float()) }));
-  if (wipesSeeds) faults.push({ kind: random.pick(["wipe seeds", "remove and wipe seeds"] as const), atMs: faultsMs });
+  const faults = chosenKinds.map((kind) => ({ kind, atMs: (faultsMs + furtherMs) * Math.cbrt(random.float()) }));
+  if (wipesInitialMembers)
+    faults.push({ kind: random.pick(["wipe seeds", "remove and wipe seeds"] as const), atMs: faultsMs });
   else if (mayLoseQuorum) faults.push({ kind: "wipe", atMs: faultsMs - 100 });
   return {
     isAuto,
     sizes,
     startSpreadMs: random.pick(hasIncidents ? [20, 300] : [20, 300, 2000, 4000]),
-    faultsMs: faultsMs + (wipesSeeds ? SEEDS_ALONE_MS : furtherMs),
+    faultsMs: faultsMs + (wipesInitialMembers ? SEPARATE_BOOTSTRAP_MS : furtherMs),
     faults,
     incidents,
     clusterSize: incidents.some(({ kind }) => kind === "a replaced machine") ? sizes.at(-1)?.hosts : undefined,
@@ -122,19 +123,19 @@ export function drawJoinPlan(random: Prng, hosts: number | undefined): JoinPlan 
   };
 }
 
-function drawSize(random: Prng, { fixed, isAuto }: { fixed: number | undefined; isAuto: boolean }): Size {
+function randomSize(random: Prng, { fixed, isAuto }: { fixed: number | undefined; isAuto: boolean }): GrowthStage {
   const hosts = fixed ?? random.pick(isAuto ? [1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7] : [2, 3, 3, 3, 4, 4, 5]);
   const initialPeers = random.pick([hosts, Math.min(hosts, 3), random.integer({ from: 1, to: hosts })]);
   return { atMs: 0, hosts, initialPeers: isAuto ? initialPeers : hosts };
 }
 
-function drawGrowth(random: Prng): readonly Size[] {
-  const three = random.integer({ from: 0, to: 4000 });
-  const five = three + random.integer({ from: 0, to: 4000 });
+function randomGrowth(random: Prng): readonly GrowthStage[] {
+  const threeHostsAtMs = random.integer({ from: 0, to: 4000 });
+  const fiveHostsAtMs = threeHostsAtMs + random.integer({ from: 0, to: 4000 });
   const sizes = [
     { atMs: 0, hosts: 1, initialPeers: 1 },
-    { atMs: three, hosts: 3, initialPeers: 3 },
-    { atMs: five, hosts: 5, initialPeers: random.pick([3, 5]) },
+    { atMs: threeHostsAtMs, hosts: 3, initialPeers: 3 },
+    { atMs: fiveHostsAtMs, hosts: 5, initialPeers: random.pick([3, 5]) },
   ];
   return sizes.slice(0, random.pick([2, 3]));
 }

@@ -11,7 +11,7 @@ import { RuleBroken } from "../simulator/index.ts";
 import type { StoredIdentity } from "./directory.ts";
 import type { JoinJudge } from "./judge.ts";
 import type { JoinMachine } from "./machine.ts";
-import type { JoinCounts, JoinSituation, Step } from "./situations.ts";
+import type { JoinCounterName, JoinCounts, Step } from "./situations.ts";
 import { WatchedDisk } from "./watched-disk.ts";
 
 /** For this long after a restart, a member that has not seen a leader needs the pre-vote of every voter. */
@@ -21,10 +21,10 @@ export interface ProbeContext {
   readonly counts: JoinCounts;
   readonly judge: JoinJudge;
   readonly addedByHand: ReadonlySet<MemberId>;
-  passed(machine: JoinMachine, step: Step): void;
-  discard(machine: JoinMachine): void;
+  onStep(machine: JoinMachine, step: Step): void;
+  discardVolume(machine: JoinMachine): void;
   /** Called when a join request reaches a member. */
-  requested(machine: JoinMachine, request: JoinRequest): void;
+  onJoinRequest(machine: JoinMachine, request: JoinRequest): void;
 }
 
 export class StartProbe {
@@ -42,61 +42,61 @@ export class StartProbe {
 
   get events(): ServerProbe {
     return {
-      undecided: (cause, own) => this.#undecided(cause, own),
-      decided: (place) => this.#decided(place),
-      changedFile: (change) => this.#changedFile(change),
-      repaired: (kind) => this.#repaired(kind),
+      undecided: (cause, own) => this.#onUndecided(cause, own),
+      decided: (decision) => this.#onDecided(decision),
+      changedFile: (change) => this.#onFileChanged(change),
+      repaired: (kind) => this.#onRepaired(kind),
       rejoins: () => this.#count("members disowned"),
       instrument: (host, opened) => this.#instrument(host, opened),
     };
   }
 
-  #undecided(cause: UndecidedCause, own: EmptyReport | undefined): void {
+  #onUndecided(cause: UndecidedCause, own: EmptyReport | undefined): void {
     assert(cause !== "leader-without-auto", "the leader reports that it runs with --initial-cluster-state=auto");
-    if (cause !== this.#lastCause) this.#count(waitSituation(cause));
+    if (cause !== this.#lastCause) this.#count(waitCounterName(cause));
     this.#lastCause = cause;
     this.#machine.waitCause = cause;
     const seen = own?.seen.join() ?? "";
     if (own !== undefined && seen !== this.#lastSeen && seen !== "") {
-      this.#context.judge.confirmed(own);
-      this.#passed("confirming the seeds");
+      this.#context.judge.recordConfirmation(own);
+      this.#reportStep("confirming the seeds");
     }
     this.#lastSeen = seen;
   }
 
-  #decided(place: FoundPlace): void {
+  #onDecided(decision: FoundPlace): void {
     this.#machine.waitCause = undefined;
-    if (this.#machine.mistake?.type === "other cluster")
-      return this.#context.judge.decidedElsewhere(this.#machine, place);
-    this.#count(startSituation(place, this.#context.addedByHand));
-    if (place.how === "begin") this.#context.judge.begins(this.#machine, place);
-    this.#passed("deciding");
+    if (this.#machine.operatorError?.type === "other cluster")
+      return this.#context.judge.checkForeignDecision(this.#machine, decision);
+    this.#count(startCounterName(decision, this.#context.addedByHand));
+    if (decision.how === "begin") this.#context.judge.checkBootstrap(this.#machine, decision);
+    this.#reportStep("deciding");
   }
 
-  #repaired(kind: RepairKind): void {
+  #onRepaired(kind: RepairKind): void {
     if (kind === "member-replaced") this.#count("starts: replacement of damaged or moved data");
     if (kind !== "addresses") return;
     this.#count("starts: at new addresses");
-    this.#passed("writing a new epoch");
+    this.#reportStep("writing a new epoch");
   }
 
-  #changedFile(change: FileChange): void {
+  #onFileChanged(change: FileChange): void {
     const { directory } = this.#machine;
-    const { drawnId, identity } = directory;
+    const { provisionalId: drawnId, identity } = directory;
     if (change === "sync") this.#machine.inspectDirectory();
-    if (directory.isForeign) return this.#passed("a change of a file");
+    if (directory.isForeign) return this.#reportStep("a change of a file");
     this.#context.judge.requireTrueRemoval(this.#machine);
     this.#context.judge.requireNoFork(this.#machine);
     if (drawnId !== undefined) this.#context.judge.requireId(this.#machine);
-    if (drawnId === undefined && directory.drawnId !== undefined) {
-      this.#passed("drawing an id");
+    if (drawnId === undefined && directory.provisionalId !== undefined) {
+      this.#reportStep("drawing an id");
     } else if (identity === directory.identity) {
-      this.#passed("a change of a file");
+      this.#reportStep("a change of a file");
     } else if (directory.identity !== undefined) {
-      this.#passed("writing the identity");
+      this.#reportStep("writing the identity");
     } else {
       this.#count("starts: after moving aside");
-      this.#passed("moving aside");
+      this.#reportStep("moving aside");
     }
   }
 
@@ -105,13 +105,13 @@ export class StartProbe {
     if (opened.start === "restart") this.#count("starts: restart");
     else if (this.#machine.state !== "auto") this.#count(`starts: with the state ${this.#machine.state}`);
     this.#machine.inspectDirectory();
-    if (this.#machine.directory.isForeign) return this.#foreign(host, opened);
-    const { identity, cluster } = judge.starts(this.#machine, opened.identity);
-    if (identity.knownInTerm !== undefined) return this.#rolledBack(host, identity.knownInTerm);
+    if (this.#machine.directory.isForeign) return this.#onForeignStart(host, opened);
+    const { identity, cluster } = judge.checkStart(this.#machine, opened.identity);
+    if (identity.rollbackTerm !== undefined) return this.#onRolledBackStart(host, identity.rollbackTerm);
     const disk = identity.disk ?? new WatchedDisk(opened.identity, cluster.invariants);
     identity.disk = disk;
-    const { storage, createNode, started } = disk.watch(host.storage, (command) => this.#appended(command));
-    this.#incarnation.atDeath(() => disk.ended());
+    const { storage, createNode, started } = disk.watch(host.storage, (command) => this.#onAppended(command));
+    this.#incarnation.onDeath(() => disk.onProcessExit());
     return {
       ...host,
       storage,
@@ -130,20 +130,20 @@ export class StartProbe {
       observer: {
         ...host.observer,
         sent: (messages) => {
-          if (!this.#incarnation.isDead) for (const message of messages) this.#sent(identity, disk, message);
+          if (!this.#incarnation.isDead) for (const message of messages) this.#onSent(identity, disk, message);
         },
       },
     };
   }
 
   /** Handles a start in an unchecked cluster. After a restore, the member restarts with its normal flags. */
-  #foreign(host: MemberHost, { data }: OpenedMember): MemberHost {
+  #onForeignStart(host: MemberHost, { data }: OpenedMember): MemberHost {
     const machine = this.#machine;
     if (data.isForced) this.#count("starts: forced");
-    if (machine.mistake?.type === "other cluster") return host;
-    if (machine.mistake?.type === "restore")
+    if (machine.operatorError?.type === "other cluster") return host;
+    if (machine.operatorError?.type === "restore")
       this.#incarnation.after(0, () => machine.reboot("restored", this.#incarnation.random));
-    machine.mistake = undefined;
+    machine.operatorError = undefined;
     return host;
   }
 
@@ -151,10 +151,10 @@ export class StartProbe {
    * Handles a start on a rolled-back volume, for which Raft's invariants don't hold. The member may only reject the
    * entries of the leader that can detect the rollback. If it tries to do more, its volume is discarded.
    */
-  #rolledBack(host: MemberHost, knownInTerm: number): MemberHost {
+  #onRolledBackStart(host: MemberHost, rollbackTerm: number): MemberHost {
     const isHarmful = (message: PeerMessage): boolean =>
       ("term" in message &&
-        message.term > knownInTerm &&
+        message.term > rollbackTerm &&
         message.type !== "PreVote" &&
         message.type !== "PreVoteResponse") ||
       message.type === "RequestVote" ||
@@ -164,7 +164,7 @@ export class StartProbe {
     let unanimousUntilMs = this.#incarnation.now() + UNANIMOUS_MS;
     const send = (messages: readonly PeerMessage[]): void => {
       if (this.#incarnation.isDead) return;
-      if (this.#machine.server?.member?.served.replica.leader !== undefined) unanimousUntilMs = 0;
+      if (this.#machine.server?.member?.replicated.replica.leader !== undefined) unanimousUntilMs = 0;
       if (this.#incarnation.now() < unanimousUntilMs && messages.some(({ type }) => type === "RequestVote"))
         return this.#incarnation.fail(
           new RuleBroken(
@@ -173,39 +173,39 @@ export class StartProbe {
             `${this.#machine.name} campaigns although a voter has a newer log`,
           ),
         );
-      if (messages.some(isHarmful)) this.#context.discard(this.#machine);
+      if (messages.some(isHarmful)) this.#context.discardVolume(this.#machine);
       else host.peers.send(messages);
     };
     return { ...host, peers: { ...host.peers, send } };
   }
 
   async #admit(listener: PeerListener, request: JoinRequest): Promise<JoinOutcome> {
-    this.#context.requested(this.#machine, request);
+    this.#context.onJoinRequest(this.#machine, request);
     const outcome = await this.#context.judge.admit(this.#machine, request, () => listener.admit(request));
-    if (outcome.type === "admitted") this.#passed("answering a newcomer");
+    if (outcome.type === "admitted") this.#reportStep("answering a newcomer");
     return outcome;
   }
 
-  #appended(bytes: Uint8Array): void {
+  #onAppended(bytes: Uint8Array): void {
     const command = decodeProposal(bytes);
     const change = command && admissionStep(command);
-    if (change !== undefined) this.#passed(`appending ${change}`);
+    if (change !== undefined) this.#reportStep(`appending ${change}`);
   }
 
-  #sent(identity: StoredIdentity, disk: WatchedDisk, message: PeerMessage): void {
+  #onSent(identity: StoredIdentity, disk: WatchedDisk, message: PeerMessage): void {
     disk.sent(message);
     if (message.type === "InstallSnapshotResponse" && message.done) this.#count("snapshots installed");
     const step = firstStep(message, { hasEntries: disk.durable.log.lastIndex > 0 });
-    if (step === undefined || identity.firsts.has(step)) return;
-    identity.firsts.add(step);
-    this.#passed(step);
+    if (step === undefined || identity.completedSteps.has(step)) return;
+    identity.completedSteps.add(step);
+    this.#reportStep(step);
   }
 
-  #passed(step: Step): void {
-    if (!this.#incarnation.isDead) this.#context.passed(this.#machine, step);
+  #reportStep(step: Step): void {
+    if (!this.#incarnation.isDead) this.#context.onStep(this.#machine, step);
   }
 
-  #count(situation: JoinSituation): void {
+  #count(situation: JoinCounterName): void {
     if (!this.#incarnation.isDead) this.#context.counts[situation]++;
   }
 }
@@ -231,15 +231,15 @@ function firstStep(message: PeerMessage, { hasEntries }: { readonly hasEntries: 
   return isVote ? "a first vote" : undefined;
 }
 
-function waitSituation(cause: Exclude<UndecidedCause, "leader-without-auto">): JoinSituation {
+function waitCounterName(cause: Exclude<UndecidedCause, "leader-without-auto">): JoinCounterName {
   if (cause === "refused") return "waits: refused by the leader";
   return cause === "unanswered" ? "waits: no answer from the leader" : `waits: ${cause}`;
 }
 
-function startSituation(
+function startCounterName(
   { how, memberId, firstMembers, replaces }: FoundPlace,
   addedByHand: ReadonlySet<MemberId>,
-): JoinSituation {
+): JoinCounterName {
   if (how === "begin") return "starts: new cluster";
   if (how === "late") return firstMembers.length > 0 ? "starts: late seed" : "starts: late seed of a changed cluster";
   if (addedByHand.has(memberId)) return "starts: join under an id added by hand";

@@ -7,11 +7,11 @@ import type { JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";
 
 /** Each delay picks one of these maximum durations. */
-const LATE_MS_MAX = [50, 500, 3000, 6000];
+const DELAY_MS_MAX = [50, 500, 3000, 6000];
 /** The chance that a loss resets the connection. Otherwise, the client has to wait for its timeout. */
 const RESET_CHANCE = 0.8;
 /** Scales the plan's fault chance, which is applied separately to the request, the response and duplication. */
-const SHARE = 0.4;
+const CHANCE_FACTOR = 0.4;
 
 export class RequestFaults {
   readonly #stage: JoinStage;
@@ -33,11 +33,11 @@ export class RequestFaults {
     return (sender, bytes) => {
       request ??= httpHeadline(bytes);
       if (++writes[sender] !== 2) return;
-      if (sender === "server" && to !== undefined) this.#stage.judge.answered(to, bytes);
+      if (sender === "server" && to !== undefined) this.#stage.judge.checkResponse(to, bytes);
       const isJoin = request === `POST ${JOIN_PATH}`;
-      if (sender === "client" && isJoin && from !== undefined) this.#stage.passed(from, "asking to join");
-      if (sender === "server" && request === `POST ${ANNOUNCE_PATH}` && to?.isNewcomer) counts["announcements heard"]++;
-      if (this.#strikes(isJoin ? "join" : "other")) this.#inflict(caller, sender);
+      if (sender === "client" && isJoin && from !== undefined) this.#stage.onStep(from, "asking to join");
+      if (sender === "server" && request === `POST ${ANNOUNCE_PATH}` && to?.isJoining) counts["announcements heard"]++;
+      if (this.#shouldInject(isJoin ? "join" : "other")) this.#inject(caller, sender);
     };
   }
 
@@ -47,27 +47,27 @@ export class RequestFaults {
    */
   duplicate(leader: JoinMachine, request: JoinRequest): void {
     const { counts, timeline, stranger } = this.#stage;
-    if (!this.#strikes("join")) return;
+    if (!this.#shouldInject("join")) return;
     counts["requests duplicated"]++;
-    timeline.queue.after(this.#drawLateMs(), () => stranger.requestJoin(leader, request));
+    timeline.queue.after(this.#randomDelayMs(), () => stranger.requestJoin(leader, request));
   }
 
-  #inflict(caller: VirtualSocket, sender: Side): void {
+  #inject(caller: VirtualSocket, sender: Side): void {
     const { counts, connectionFaults } = this.#stage;
-    const fate = this.#random.pick(["lost", "late"] as const);
+    const fault = this.#random.pick(["lost", "late"] as const);
     const sending = sender === "client" ? caller : (caller.peer ?? caller);
-    counts[`${sender === "client" ? "requests" : "answers"} ${fate}`]++;
-    if (fate === "late") connectionFaults.stall(sending, this.#drawLateMs());
+    counts[`${sender === "client" ? "requests" : "answers"} ${fault}`]++;
+    if (fault === "late") connectionFaults.stall(sending, this.#randomDelayMs());
     else if (this.#random.chance(RESET_CHANCE)) connectionFaults.reset(caller);
     else connectionFaults.silence(caller);
   }
 
-  #strikes(kind: "join" | "other"): boolean {
+  #shouldInject(kind: "join" | "other"): boolean {
     const { plan, nowMs } = this.#stage;
-    return nowMs < plan.faultsMs && this.#random.chance(SHARE * plan.requestFaultChances[kind]);
+    return nowMs < plan.faultsMs && this.#random.chance(CHANCE_FACTOR * plan.requestFaultChances[kind]);
   }
 
-  #drawLateMs(): number {
-    return this.#random.float() * this.#random.pick(LATE_MS_MAX);
+  #randomDelayMs(): number {
+    return this.#random.float() * this.#random.pick(DELAY_MS_MAX);
   }
 }

@@ -11,23 +11,23 @@ import { DATA_LAYOUT } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { WatchedDirectory } from "./directory.ts";
 import type { JoinMachine } from "./machine.ts";
-import { broken, identityOn, idOn, noteVictims, type Scene } from "./scene.ts";
+import { type EpisodeContext, identityOn, idOn, recordVictimCoverage, throwViolation } from "./scene.ts";
 import type { JoinStage } from "./stage.ts";
-import { expect, type Waiting, wait } from "./waiting.ts";
+import { expectEventually, type VirtualWait, wait } from "./waiting.ts";
 
 // Rule names are stored in reports and cannot change. ../rules/join.ts defines their meaning, and
 // cli/lab/simulate/counter-labels.ts has readable labels for the coverage counters.
 
 /** A member whose log has diverged ("forked") from the cluster's log must not serve clients. */
-const RULE = "a forked member serves nothing";
+const DIVERGENCE_RULE = "a forked member serves nothing";
 /** When all members start together, a member that was restored from an older snapshot must not become the leader. */
 const ELECTION_RULE = "an older volume wins no election at a common start";
 /** Long enough for some writes, and for their commit index to reach the disks. */
-const APART_MS = 2000;
+const SNAPSHOT_GAP_MS = 2000;
 const START_SPREAD_MS = 3000;
-const WATCHED_MS = 3000;
+const OBSERVATION_MS = 3000;
 
-interface Restored {
+interface RestoredCluster {
   /** For each machine, the function that starts it. */
   readonly boots: ReadonlyMap<JoinMachine, () => void>;
   /** Acknowledged keys that the newer volumes have. */
@@ -35,17 +35,17 @@ interface Restored {
 }
 
 /** Starts all members within START_SPREAD_MS. Every write that exists on any volume must survive. */
-export function* restoreTogether(scene: Scene): Waiting {
+export function* restoreTogether(scene: EpisodeContext): VirtualWait {
   const { stage, random } = scene;
   const { boots, keys } = yield* restore(scene);
-  noteVictims(stage, scene.majority);
+  recordVictimCoverage(stage, scene.majority);
   for (const boot of boots.values()) stage.timeline.queue.after(random.float() * START_SPREAD_MS, boot);
-  yield* expect(stage, { rule: ELECTION_RULE, expected: "all members are ready" }, () =>
+  yield* expectEventually(stage, { rule: ELECTION_RULE, expected: "all members are ready" }, () =>
     stage.machines.every(({ server }) => server?.member?.isReady),
   );
   for (const { name, server } of stage.machines) {
-    const lost = keys.find((key) => !hasKey(server?.member?.served, key));
-    if (lost !== undefined) broken(ELECTION_RULE, `${name} lacks key ${lost}, which was on a restored volume`);
+    const lost = keys.find((key) => !hasKey(server?.member?.replicated, key));
+    if (lost !== undefined) throwViolation(ELECTION_RULE, `${name} lacks key ${lost}, which was on a restored volume`);
   }
 }
 
@@ -54,57 +54,65 @@ export function* restoreTogether(scene: Scene): Waiting {
  * conflicting entries, so the late members must stop serving and preserve their data. The other members must accept
  * writes, and no linearizable read may be stale.
  */
-export function* restoreNewestLast(scene: Scene): Waiting {
+export function* restoreNewestLast(scene: EpisodeContext): VirtualWait {
   const { stage, random, minority, majority } = scene;
   const { boots } = yield* restore(scene);
   const clients = new Clients(stage);
   for (const machine of majority) boots.get(machine)?.();
   yield* clients.awaitWrite();
-  const ids = new Map(noteVictims(stage, minority).map((machine) => [machine, idOn(machine)]));
+  const ids = new Map(recordVictimCoverage(stage, minority).map((machine) => [machine, idOn(machine)]));
   for (const machine of minority) boots.get(machine)?.();
   // A leader that has compacted its log sends a snapshot, so the divergence goes undetected.
   const isSettled = (machine: JoinMachine): boolean =>
     identityOn(machine)?.forked === true || (stage.plan.hasShortLogs && machine.server?.member?.isReady === true);
-  yield* clients.during(
-    expect(stage, { rule: RULE, expected: "the diverged members stop" }, () => minority.every(isSettled)),
+  yield* clients.runDuring(
+    expectEventually(stage, { rule: DIVERGENCE_RULE, expected: "the diverged members stop" }, () =>
+      minority.every(isSettled),
+    ),
   );
-  const forked = minority.filter((machine) => identityOn(machine)?.forked);
-  stage.counts["members that fork"] += forked.length;
-  for (const machine of forked) {
+  const diverged = minority.filter((machine) => identityOn(machine)?.forked);
+  stage.counts["members that fork"] += diverged.length;
+  for (const machine of diverged) {
     if (random.chance(0.5)) machine.reboot("restart", random);
     const alarm = { memberId: idOn(machine), type: "corrupt" } as const;
     if (random.chance(0.5)) clients.execute({ type: "alarm", action: "activate", alarm, by: "cluster" });
   }
-  yield* clients.during(wait(stage, WATCHED_MS));
+  yield* clients.runDuring(wait(stage, OBSERVATION_MS));
   yield* clients.awaitWrite();
-  for (const machine of forked) {
-    if (machine.server?.member !== undefined) broken(RULE, `${machine.name} is still serving with a diverged log`);
-    if (idOn(machine) !== ids.get(machine)) broken(RULE, `${machine.name} was replaced without an operator's request`);
+  for (const machine of diverged) {
+    if (machine.server?.member !== undefined)
+      throwViolation(DIVERGENCE_RULE, `${machine.name} is still serving with a diverged log`);
+    if (idOn(machine) !== ids.get(machine))
+      throwViolation(DIVERGENCE_RULE, `${machine.name} was replaced without an operator's request`);
   }
-  if (stage.plan.isAuto) for (const machine of forked) yield* removeAndRejoin(stage, machine, clients);
+  if (stage.plan.isAuto) for (const machine of diverged) yield* removeAndRejoin(stage, machine, clients);
 }
 
 /** Removes the diverged member as an operator would, and checks that it rejoins and quarantines its old data. */
-function* removeAndRejoin(stage: JoinStage, machine: JoinMachine, clients: Clients): Waiting {
+function* removeAndRejoin(stage: JoinStage, machine: JoinMachine, clients: Clients): VirtualWait {
   const id = idOn(machine);
   const expected = `${machine.name} joins again`;
-  for (const _ of expect(stage, { rule: RULE, expected }, () => machine.server?.member?.isReady === true)) {
+  for (const _ of expectEventually(
+    stage,
+    { rule: DIVERGENCE_RULE, expected },
+    () => machine.server?.member?.isReady === true,
+  )) {
     if (machine.waitCause === "forked") clients.execute({ type: "member-remove", id, by: "cluster" });
     yield;
   }
   if (!machine.directory.files.exists(`${DATA_LAYOUT.member}.forked-${idText(id)}`))
-    broken(RULE, `${machine.name} has not kept its diverged data`);
+    throwViolation(DIVERGENCE_RULE, `${machine.name} has not kept its diverged data`);
 }
 
-function* restore({ stage, random, minority, majority }: Scene): Generator<void, Restored> {
+function* restore({ stage, random, minority, majority }: EpisodeContext): Generator<void, RestoredCluster> {
   const { machines, judge, foreignIds } = stage;
-  const snapshots = (some: readonly JoinMachine[]) =>
-    some.map((machine) => [machine, machine.directory.files.copy()] as const);
-  const older = snapshots(majority);
-  yield* wait(stage, APART_MS);
+  const takeSnapshots = (group: readonly JoinMachine[]) =>
+    group.map((machine) => [machine, machine.directory.files.copy()] as const);
+  const older = takeSnapshots(majority);
+  yield* wait(stage, SNAPSHOT_GAP_MS);
   const keys = [...(judge.clusters.at(-1)?.acknowledged ?? [])];
-  yield* wait(stage, APART_MS);
-  const volumes = [...older, ...snapshots(minority)];
+  yield* wait(stage, SNAPSHOT_GAP_MS);
+  const volumes = [...older, ...takeSnapshots(minority)];
   const identity = identityOn(minority[0]);
   if (identity !== undefined) foreignIds.add(peerClusterId(identity));
   const boots = new Map(machines.map((machine) => [machine, machine.crash("restore", random)]));
@@ -118,47 +126,52 @@ function* restore({ stage, random, minority, majority }: Scene): Generator<void,
 /** A writer at the leader, and a linearizable reader at every member. */
 class Clients {
   readonly #stage: JoinStage;
-  #begun = 0;
-  #acknowledged = 0;
+  #lastStartedWrite = 0;
+  #lastAcknowledgedWrite = 0;
 
   constructor(stage: JoinStage) {
     this.#stage = stage;
   }
 
-  *during(waiting: Waiting): Waiting {
+  *runDuring(waiting: VirtualWait): VirtualWait {
     for (const _ of waiting) {
-      const number = ++this.#begun;
+      const number = ++this.#lastStartedWrite;
       const request = { key: encodeText(`restored${number}`), value: new Uint8Array() };
       this.execute({ type: "put", request }, () => {
-        this.#acknowledged = Math.max(this.#acknowledged, number);
+        this.#lastAcknowledgedWrite = Math.max(this.#lastAcknowledgedWrite, number);
       });
-      if (this.#acknowledged > 0) for (const machine of this.#stage.machines) this.#read(machine);
+      if (this.#lastAcknowledgedWrite > 0) for (const machine of this.#stage.machines) this.#read(machine);
       yield;
     }
   }
 
   /** Waits until a write that begins now is acknowledged. */
-  awaitWrite(): Waiting {
-    const before = this.#begun;
-    return this.during(
-      expect(this.#stage, { rule: RULE, expected: "a write succeeds" }, () => this.#acknowledged > before),
+  awaitWrite(): VirtualWait {
+    const before = this.#lastStartedWrite;
+    return this.runDuring(
+      expectEventually(
+        this.#stage,
+        { rule: DIVERGENCE_RULE, expected: "a write succeeds" },
+        () => this.#lastAcknowledgedWrite > before,
+      ),
     );
   }
 
   /** Sends a command to the leader, and calls `done` on success. Errors are ignored. */
   execute(command: MemberCommand, done?: () => void): void {
-    const { server } = this.#stage.machines.find((one) => one.server?.member?.served.replica.role === "leader") ?? {};
-    const served = server?.member?.served;
-    const answered = (result: object): void => ("refused" in result ? undefined : done?.());
-    server?.incarnation.deliver(() => void served?.execute(command).then(answered, () => undefined));
+    const { server } =
+      this.#stage.machines.find((one) => one.server?.member?.replicated.replica.role === "leader") ?? {};
+    const served = server?.member?.replicated;
+    const onResponse = (result: object): void => ("refused" in result ? undefined : done?.());
+    server?.incarnation.deliver(() => void served?.execute(command).then(onResponse, () => undefined));
   }
 
   #read({ name, server }: JoinMachine): void {
-    const served = server?.member?.served;
-    const key = `restored${this.#acknowledged}`;
+    const served = server?.member?.replicated;
+    const key = `restored${this.#lastAcknowledgedWrite}`;
     const check = (): void => {
       if (!hasKey(served, key))
-        server?.incarnation.fail(new RuleBroken("ghost", RULE, `a read at ${name} misses ${key}`));
+        server?.incarnation.fail(new RuleBroken("ghost", DIVERGENCE_RULE, `a read at ${name} misses ${key}`));
     };
     server?.incarnation.deliver(() => void served?.linearize().then(check, () => undefined));
   }

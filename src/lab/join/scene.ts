@@ -7,7 +7,7 @@ import { RuleBroken } from "../simulator/index.ts";
 import type { JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";
 
-export interface Scene {
+export interface EpisodeContext {
   readonly stage: JoinStage;
   readonly random: Prng;
   /** At least one machine, but fewer than half of all machines. */
@@ -26,11 +26,11 @@ export function idOn(machine: JoinMachine): MemberId {
 }
 
 /** Randomly picks either the minority or all machines as fault targets. */
-export function drawVictims({ stage, random, minority }: Scene): readonly JoinMachine[] {
-  return noteVictims(stage, random.chance(0.5) ? minority : random.shuffle(stage.machines));
+export function pickVictims({ stage, random, minority }: EpisodeContext): readonly JoinMachine[] {
+  return recordVictimCoverage(stage, random.chance(0.5) ? minority : random.shuffle(stage.machines));
 }
 
-export function noteVictims<Machines extends readonly JoinMachine[]>(
+export function recordVictimCoverage<Machines extends readonly JoinMachine[]>(
   { counts }: JoinStage,
   victims: Machines,
 ): Machines {
@@ -38,6 +38,6 @@ export function noteVictims<Machines extends readonly JoinMachine[]>(
   return victims;
 }
 
-export function broken(rule: JoinRule, detail: string): never {
+export function throwViolation(rule: JoinRule, detail: string): never {
   throw new RuleBroken("ghost", rule, detail);
 }

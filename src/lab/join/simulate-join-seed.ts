@@ -7,7 +7,7 @@
 //               directory.ts          probe.ts ──> watched-disk.ts ──> cluster-history.ts: Raft's invariants
 //                     └──> judge.ts <────┘
 
-import { catchUncaught, drive, Patches, RunTimeline, runExclusively, withoutStacks } from "../engine/index.ts";
+import { catchUncaught, Patches, RunTimeline, runExclusively, runUntilDone, withoutStacks } from "../engine/index.ts";
 import { replayCommand, type SystemOptions, type SystemReport, violationFromError } from "../simulator/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../trace/index.ts";
 import { BadDisks } from "./bad-disks.ts";
@@ -15,13 +15,13 @@ import { playEpisodes } from "./episodes.ts";
 import { JoinFaults } from "./faults.ts";
 import { playLastEpisode } from "./last-episode.ts";
 import { recoveryWithOperator } from "./operator.ts";
-import { drawJoinPlan, type JoinPlan } from "./plan.ts";
-import { scheduleScarceSpace } from "./space-faults.ts";
+import { generateJoinPlan, type JoinPlan } from "./plan.ts";
+import { scheduleSpaceFaults } from "./space-faults.ts";
 import { JoinStage } from "./stage.ts";
 import { STRANGER } from "./stranger.ts";
 
 /** The polling interval at which `afterFaults` is resumed, in virtual time. */
-const LOOK_EVERY_MS = 110;
+const POLL_INTERVAL_MS = 110;
 /** The virtual time limit of a run. It exceeds the sum of all phase timeouts. */
 const LIMIT_MS = 900_000;
 
@@ -34,16 +34,16 @@ export interface JoinOptions extends SystemOptions {
 
 /** Runs one seed. A violation is returned in the report, not thrown. */
 export async function simulateJoinSeed(seed: string, options: JoinOptions = {}): Promise<SystemReport> {
-  const withStacks = () => runAndJudge(seed, options);
+  const withStacks = () => runAndCheck(seed, options);
   if (options.trace !== undefined) return runExclusively(withStacks);
   // Stack traces are costly, so run without them, and repeat the run only if an exception must be reported.
-  const report = await runExclusively(() => runAndJudge(seed, options, withoutStacks));
+  const report = await runExclusively(() => runAndCheck(seed, options, withoutStacks));
   return report.violation?.oracle === "assertion" ? runExclusively(withStacks) : report;
 }
 
-async function runAndJudge(
+async function runAndCheck(
   seed: string,
-  { size, trace, plan: staged }: JoinOptions,
+  { size, trace, plan: fixedPlan }: JoinOptions,
   guard?: () => Disposable,
 ): Promise<SystemReport> {
   using _guard = guard?.();
@@ -51,7 +51,7 @@ async function runAndJudge(
   catchUncaught(patches);
   const timeline = new RunTimeline(seed, trace);
   const { queue, journal } = timeline;
-  const plan = staged ?? drawJoinPlan(timeline.random("plan"), size);
+  const plan = fixedPlan ?? generateJoinPlan(timeline.random("plan"), size);
   const stage = new JoinStage(timeline, plan);
   trace?.({
     type: "run",
@@ -66,15 +66,15 @@ async function runAndJudge(
     replay: replayCommand("join", seed, size),
   });
   const faults = new JoinFaults(stage);
-  scheduleScarceSpace(stage);
+  scheduleSpaceFaults(stage);
   const phases = afterFaults(stage, faults, new BadDisks(stage));
   let isOver = false;
-  const look = (): void => {
+  const poll = (): void => {
     isOver = phases.next().done === true;
-    queue.after(LOOK_EVERY_MS, look);
+    queue.after(POLL_INTERVAL_MS, poll);
   };
-  queue.at(plan.faultsMs, look);
-  await drive(timeline, { isDone: () => isOver, limitMs: LIMIT_MS, subject: "the run" });
+  queue.at(plan.faultsMs, poll);
+  await runUntilDone(timeline, { isDone: () => isOver, limitMs: LIMIT_MS, subject: "the run" });
   await stage.end();
   const violation = timeline.failure && { ...violationFromError(timeline.failure.error, "assertion"), at: journal.at };
   if (violation) trace?.({ type: "violation", ...violation });
@@ -82,7 +82,7 @@ async function runAndJudge(
     ...(violation && { violation }),
     virtualMs: queue.now,
     safetyMs: plan.faultsMs,
-    events: queue.happened,
+    events: queue.executedCount,
     coverage: stage.counts,
     operations: stage.writes.begun,
     answered: stage.writes.acknowledged,

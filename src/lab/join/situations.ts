@@ -174,7 +174,7 @@ const EXCLUSIONS = [
 
 export type Exclusion = (typeof EXCLUSIONS)[number];
 
-const SITUATIONS = [
+const COUNTER_NAMES = [
   ...STARTS,
   ...FAULTS,
   ...INCIDENT_KINDS.map((kind) => `incidents: ${kind}` as const),
@@ -185,11 +185,11 @@ const SITUATIONS = [
   "runs with an exclusion",
 ] as const;
 
-export type JoinSituation = (typeof SITUATIONS)[number];
+export type JoinCounterName = (typeof COUNTER_NAMES)[number];
 
 /** All counters, in a fixed order. */
-export type JoinCounts = Record<JoinSituation, number>;
+export type JoinCounts = Record<JoinCounterName, number>;
 
-export function noJoinCounts(): JoinCounts {
-  return Object.fromEntries(SITUATIONS.map((situation) => [situation, 0])) as JoinCounts;
+export function emptyJoinCounts(): JoinCounts {
+  return Object.fromEntries(COUNTER_NAMES.map((situation) => [situation, 0])) as JoinCounts;
 }

@@ -16,11 +16,11 @@ const BALLAST = { from: encodeText("ballast"), to: encodeText("ballasu"), value:
 const REQUEST_EVERY_MS = 60;
 
 /** Schedules the faults, which end with the fault phase. Must be called before any server starts. */
-export function scheduleScarceSpace(stage: JoinStage): void {
-  if (stage.plan.isAuto) new ScarceSpace(stage).schedule();
+export function scheduleSpaceFaults(stage: JoinStage): void {
+  if (stage.plan.isAuto) new SpaceFaults(stage).schedule();
 }
 
-class ScarceSpace {
+class SpaceFaults {
   readonly #stage: JoinStage;
   readonly #random: Prng;
 
@@ -33,7 +33,7 @@ class ScarceSpace {
     if (this.#random.chance(QUOTA_SHARE)) this.#fillQuota();
     if (!this.#random.chance(DISK_SHARE)) return;
     for (let left = this.#random.integer({ from: 1, to: 2 }); left > 0; left--) {
-      const { fromMs, toMs } = this.#drawSpan();
+      const { fromMs, toMs } = this.#randomSpan();
       this.#stage.timeline.queue.at(fromMs, () => this.#fillDisks(toMs));
     }
   }
@@ -44,21 +44,21 @@ class ScarceSpace {
    */
   #fillQuota(): void {
     const { machines, timeline } = this.#stage;
-    const isUnderPressure = this.#random.chance(0.6);
-    const isLive = this.#random.chance(0.6);
+    const compactsUnderPressure = this.#random.chance(0.6);
+    const usesNewKeys = this.#random.chance(0.6);
     for (const machine of machines)
-      machine.settings = { quotaBytes: QUOTA_BYTES, compactionUnderPressure: isUnderPressure ? "on" : "off" };
-    const { fromMs, toMs } = this.#drawSpan();
+      machine.settings = { quotaBytes: QUOTA_BYTES, compactionUnderPressure: compactsUnderPressure ? "on" : "off" };
+    const { fromMs, toMs } = this.#randomSpan();
     let puts = 0;
     const next = (): void => {
       timeline.queue.after(REQUEST_EVERY_MS, next);
       const machine = this.#random.pick(machines);
-      const served = machine.member?.served;
+      const served = machine.member?.replicated;
       if (served === undefined || served.isCatchingUp || served.leader === 0n) return;
-      this.#observe(machine, served, { mustFit: isUnderPressure && !isLive });
-      const key = encodeText(`ballast${isLive ? ++puts : ""}`);
+      this.#observe(machine, served, { mustFit: compactsUnderPressure && !usesNewKeys });
+      const key = encodeText(`ballast${usesNewKeys ? ++puts : ""}`);
       const put = { type: "put", request: { key, value: BALLAST.value } } as const;
-      const command = this.#stage.nowMs < toMs ? put : cleanUp(served, { compacts: !isUnderPressure });
+      const command = this.#stage.nowMs < toMs ? put : nextCleanupCommand(served, { compacts: !compactsUnderPressure });
       // Errors are ignored, because the next iteration checks the state again.
       if (command !== undefined)
         machine.server?.incarnation.deliver(() => void served.execute(command).catch(() => undefined));
@@ -97,7 +97,7 @@ class ScarceSpace {
   }
 
   /** Picks a random time span, late enough that a cluster has probably formed. */
-  #drawSpan(): { readonly fromMs: number; readonly toMs: number } {
+  #randomSpan(): { readonly fromMs: number; readonly toMs: number } {
     const { faultsMs } = this.#stage.plan;
     const fromMs = faultsMs * (0.2 + 0.7 * this.#random.float());
     return { fromMs, toMs: Math.min(faultsMs, fromMs + this.#random.float() * FAULT_MS_MAX) };
@@ -105,7 +105,7 @@ class ScarceSpace {
 }
 
 /** Returns the next command that frees space, based on this member's store. */
-function cleanUp(
+function nextCleanupCommand(
   { watchable: { store } }: ReplicatedMember,
   { compacts }: { compacts: boolean },
 ): MemberCommand | undefined {

@@ -21,7 +21,7 @@ import { JoinJudge } from "./judge.ts";
 import { JoinMachine, type MachineContext } from "./machine.ts";
 import type { JoinPlan } from "./plan.ts";
 import { admissionStep, type ProbeContext, StartProbe } from "./probe.ts";
-import { noJoinCounts, type Step } from "./situations.ts";
+import { emptyJoinCounts, type Step } from "./situations.ts";
 import { Stranger } from "./stranger.ts";
 
 const WRITE_EVERY_MS = 250;
@@ -29,7 +29,7 @@ const WRITE_EVERY_MS = 250;
 export class JoinStage implements MachineContext, ProbeContext {
   readonly timeline: RunTimeline;
   readonly plan: JoinPlan;
-  readonly counts = noJoinCounts();
+  readonly counts = emptyJoinCounts();
   readonly network: VirtualNetwork;
   readonly peers: PeerNetwork;
   readonly connectionFaults: ConnectionFaults;
@@ -41,15 +41,15 @@ export class JoinStage implements MachineContext, ProbeContext {
   readonly addedByHand = new Set<MemberId>();
   readonly foreignIds = new Set<bigint>();
   /** Processes that the checkers do not observe, such as cloned machines. */
-  readonly bystanders: VirtualProcess[] = [];
+  readonly uncheckedProcesses: VirtualProcess[] = [];
   readonly writes = { begun: 0, acknowledged: 0, lastAcknowledgedBeganMs: -1 };
   /** The machines that may refuse to start, because an episode has wiped or removed them. */
   readonly mayRefuse = new Set<JoinMachine>();
   /** The machines that have refused to start since an episode last cleared this set. */
   readonly haveRefused = new Set<JoinMachine>();
   /** JoinFaults sets these two hooks. */
-  passed: (machine: JoinMachine, step: Step) => void = () => undefined;
-  requested: (machine: JoinMachine, request: JoinRequest) => void = () => undefined;
+  onStep: (machine: JoinMachine, step: Step) => void = () => undefined;
+  onJoinRequest: (machine: JoinMachine, request: JoinRequest) => void = () => undefined;
 
   constructor(timeline: RunTimeline, plan: JoinPlan) {
     this.timeline = timeline;
@@ -64,7 +64,7 @@ export class JoinStage implements MachineContext, ProbeContext {
     const { peers, counts, machines, addedByHand } = this;
     const committed = (cluster: ClusterHistory, command: MemberCommand): void => {
       const [change, leader] = [admissionStep(command), this.leaderOf(cluster)];
-      if (change !== undefined && leader !== undefined) this.passed(leader, `committing ${change}`);
+      if (change !== undefined && leader !== undefined) this.onStep(leader, `committing ${change}`);
     };
     this.judge = new JoinJudge({ timeline, peers, counts, machines, addedByHand, committed });
     this.#keepWriting();
@@ -76,15 +76,15 @@ export class JoinStage implements MachineContext, ProbeContext {
 
   /** Whether all voters have moved and some have no new epoch yet. No disk may be lost during that time. */
   get isRelocating(): boolean {
-    return this.machines.some(({ directory }) => directory.identity?.leavesEpoch);
+    return this.machines.some(({ directory }) => directory.identity?.needsNewEpoch);
   }
 
   /** Returns the leader with the highest term in a cluster, by default the most recently bootstrapped cluster. */
   leaderOf(cluster = this.judge.clusters.at(-1)): JoinMachine | undefined {
-    const termOf = ({ member }: JoinMachine): number => member?.served.replica.term ?? 0;
+    const termOf = ({ member }: JoinMachine): number => member?.replicated.replica.term ?? 0;
     const leaders = cluster
-      ?.holdersAmong(this.machines)
-      .filter(({ member }) => member?.served.replica.role === "leader");
+      ?.machinesWithData(this.machines)
+      .filter(({ member }) => member?.replicated.replica.role === "leader");
     return leaders?.toSorted((one, other) => termOf(other) - termOf(one))[0];
   }
 
@@ -94,11 +94,11 @@ export class JoinStage implements MachineContext, ProbeContext {
   }
 
   probe(machine: JoinMachine, incarnation: Incarnation): ServerProbe {
-    this.judge.booted(machine);
+    this.judge.recordBoot(machine);
     return new StartProbe(machine, incarnation, this).events;
   }
 
-  identified(machine: JoinMachine, identity: StoredIdentity): void {
+  onNewIdentity(machine: JoinMachine, identity: StoredIdentity): void {
     this.judge.identified(machine, identity);
   }
 
@@ -106,11 +106,12 @@ export class JoinStage implements MachineContext, ProbeContext {
    * Handles a refusal to start as an operator would, by wiping a corrupt directory or removing a rejected flag. Throws
    * RuleBroken if the refusal is unexpected.
    */
-  refused(machine: JoinMachine, { message }: ServerConfigError): void {
+  onStartRefused(machine: JoinMachine, { message }: ServerConfigError): void {
     this.counts["starts: refused"]++;
     this.haveRefused.add(machine);
     if (this.#hasUnrepairableDamage(machine)) machine.directory = new WatchedDirectory();
-    else if (machine.mistake?.type === "force" && !machine.mistake.despiteLeader) machine.mistake = undefined;
+    else if (machine.operatorError?.type === "force" && !machine.operatorError.despiteLeader)
+      machine.operatorError = undefined;
     else if (!this.mayRefuse.has(machine))
       throw new RuleBroken(
         "liveness",
@@ -120,9 +121,9 @@ export class JoinStage implements MachineContext, ProbeContext {
   }
 
   /** Returns whether the machine has corruption that it cannot repair. With `auto`, records an exclusion. */
-  #hasUnrepairableDamage({ directory, state, isOwnOnlySeed }: JoinMachine): boolean {
+  #hasUnrepairableDamage({ directory, state, listsOnlyItself: isOwnOnlySeed }: JoinMachine): boolean {
     const { lacksIdentity, isUnreadable, identity } = directory;
-    if (!lacksIdentity && !isUnreadable && identity?.doubt !== "damaged") return false;
+    if (!lacksIdentity && !isUnreadable && identity?.replacementReason !== "damaged") return false;
     if (state !== "auto") return true;
     if (lacksIdentity) this.judge.exclude("excluded: files without an identity");
     else if (isOwnOnlySeed) this.judge.exclude("excluded: a damaged member that is its own only seed");
@@ -130,15 +131,15 @@ export class JoinStage implements MachineContext, ProbeContext {
   }
 
   /** Sends an operator's command to the leader, if there is one. Errors are ignored. */
-  operate(command: MemberCommand, about: JoinMachine, done?: () => void): void {
+  runOperatorCommand(command: MemberCommand, target: JoinMachine, done?: () => void): void {
     const { server, member } = this.leaderOf() ?? {};
     if (server === undefined || member === undefined) return;
-    this.annotate(`${command.type} of ${about.name} by the operator`);
-    server.incarnation.deliver(() => void member.served.execute(command).then(done, () => undefined));
+    this.annotate(`${command.type} of ${target.name} by the operator`);
+    server.incarnation.deliver(() => void member.replicated.execute(command).then(done, () => undefined));
   }
 
   /** Wipes a rolled-back volume that no leader has detected, before it can violate Raft's safety. */
-  discard(machine: JoinMachine): void {
+  discardVolume(machine: JoinMachine): void {
     this.judge.exclude("excluded: an older volume that no leader notices");
     machine.reboot("discarded", this.timeline.random("operator"));
     machine.directory = new WatchedDirectory();
@@ -151,7 +152,7 @@ export class JoinStage implements MachineContext, ProbeContext {
   /** Kills every process. */
   end(): Promise<void> {
     for (const { server } of this.machines) server?.incarnation.kill();
-    for (const { incarnation } of [this.stranger, ...this.bystanders]) incarnation.kill();
+    for (const { incarnation } of [this.stranger, ...this.uncheckedProcesses]) incarnation.kill();
     return this.peers.releaseParsers();
   }
 
@@ -161,7 +162,8 @@ export class JoinStage implements MachineContext, ProbeContext {
     const next = (): void => {
       this.timeline.queue.after(WRITE_EVERY_MS, next);
       const serving = this.machines.filter(
-        ({ member, directory }) => member?.served.isCatchingUp === false && directory.identity?.doubt === undefined,
+        ({ member, directory }) =>
+          member?.replicated.isCatchingUp === false && directory.identity?.replacementReason === undefined,
       );
       for (const machine of serving) this.judge.requireCaughtUp(machine);
       if (serving.length > 0) this.#write(random.pick(serving));
@@ -174,12 +176,12 @@ export class JoinStage implements MachineContext, ProbeContext {
     const { writes, nowMs: beganMs } = this;
     const key = `k${++writes.begun}`;
     const put = async (): Promise<void> => {
-      const result = await member.served.execute({
+      const result = await member.replicated.execute({
         type: "put",
         request: { key: encodeText(key), value: encodeText(key) },
       });
       if ("refused" in result) return;
-      this.judge.clusterOf(member.served.clusterId)?.acknowledged.push(key);
+      this.judge.clusterOf(member.replicated.clusterId)?.acknowledged.push(key);
       writes.acknowledged++;
       writes.lastAcknowledgedBeganMs = Math.max(writes.lastAcknowledgedBeganMs, beganMs);
     };

@@ -24,8 +24,8 @@ const HANDSHAKE_MS = 200;
 interface Impersonation {
   readonly clusterId: bigint;
   /** The member ID that the impostor claims. */
-  readonly claimed: MemberId;
-  readonly called: Peer & { readonly id: MemberId };
+  readonly claimedId: MemberId;
+  readonly target: Peer & { readonly id: MemberId };
 }
 
 export class Stranger {
@@ -46,7 +46,7 @@ export class Stranger {
    * Asks to join without the secret. Also sends a message under a member's id, without the secret or from another
    * cluster.
    */
-  intrude({ clusterId, claimed, called }: Impersonation, random: Prng): void {
+  impersonate({ clusterId, claimedId: claimed, target: called }: Impersonation, random: Prng): void {
     const access = this.#access(random.chance(0.5) ? WRONG_SECRET : undefined);
     const request = { name: STRANGER, peerUrls: [peerUrlOf(STRANGER)], replaces: undefined, isLearner: false };
     const credentials = random.pick([
@@ -73,7 +73,7 @@ export class Stranger {
   /** Sends the first writes of a member's connection again, as an eavesdropper could. */
   replay(lane: VirtualSocket): void {
     const { incarnation } = this;
-    const recorded = this.#peers.lanes.get(lane)?.opening ?? [];
+    const recorded = this.#peers.lanes.get(lane)?.firstWrites ?? [];
     incarnation.nextTurn(() => {
       const socket = this.#peers.tcp.connect(incarnation, {
         host: lane.remoteAddress,

@@ -5,12 +5,12 @@ import { type Membership, membershipOf, type RaftNode } from "../../raft/index.t
 import type { MemberIdentity } from "../../server/start/index.ts";
 import {
   isRaftMessage,
-  noteCompaction,
-  noteRecovery,
   nothingSynced,
   type ObservedNode,
   observeNode,
   type RaftInvariants,
+  recordCompaction,
+  recordRecovery,
   type SyncedState,
   WatchedNode,
   type WatchedReplica,
@@ -42,11 +42,11 @@ export class WatchedDisk implements WatchedReplica {
   /** `appended` receives each command that the process appends as the leader. */
   watch(storage: MemberStorage, appended: (command: Uint8Array) => void): OpenedDisk {
     const invariants = this.#invariants;
-    noteRecovery(invariants, this, { ...storage.recovered, membership: this.#membership });
+    recordRecovery(invariants, this, { ...storage.recovered, membership: this.#membership });
     const listener: ConstructorParameters<typeof WatchedNode>[0] = {
-      handled: (input) => this.running && invariants.handled(this, this.running, input),
-      handedOut: (ready) => this.running && invariants.handedOut(this, this.running, ready),
-      compacted: (index, { forgotTo }) => noteCompaction(invariants, this, { index, forgotTo }),
+      onInput: (input) => this.running && invariants.handled(this, this.running, input),
+      onReady: (ready) => this.running && invariants.checkReady(this, this.running, ready),
+      compacted: (index, { forgotTo }) => recordCompaction(invariants, this, { index, forgotTo }),
       proposed: (command, index) => index !== undefined && appended(command),
     };
     let node: RaftNode;
@@ -68,7 +68,7 @@ export class WatchedDisk implements WatchedReplica {
   }
 
   /** Called when the process dies. */
-  ended(): void {
+  onProcessExit(): void {
     this.previous = this.running;
     this.running = undefined;
   }
@@ -78,7 +78,7 @@ export class WatchedDisk implements WatchedReplica {
     const disk = storage.openDisk({
       ...events,
       appended: (ms) => {
-        this.#invariants.persisted(this, durable.writing);
+        this.#invariants.recordPersisted(this, durable.writing);
         events.appended(ms);
       },
     });
@@ -89,7 +89,7 @@ export class WatchedDisk implements WatchedReplica {
       },
       appendNow: (work) => {
         const ms = disk.appendNow(work);
-        if (ms !== undefined) this.#invariants.persisted(this, work.batches ?? []);
+        if (ms !== undefined) this.#invariants.recordPersisted(this, work.batches ?? []);
         return ms;
       },
       get isWorking() {

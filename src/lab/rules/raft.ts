@@ -1,7 +1,7 @@
 // The rules of Raft: elections, the log, snapshots, membership and liveness.
-import type { RuleFamily, RuleWords } from "./rule.ts";
+import type { RuleFamily, RuleWording } from "./rule.ts";
 
-const REMEMBERED: RuleWords = {
+const PERSISTENT_STATE: RuleWording = {
   name: "a restart forgets nothing",
   did: "lost persistent state in a restart",
   harm: "It can vote twice in the same term, which allows two leaders in that term.",
@@ -9,7 +9,7 @@ const REMEMBERED: RuleWords = {
   paper: "Raft, Figure 2",
 };
 
-const COMMITTED: RuleWords = {
+const COMMIT_SAFETY: RuleWording = {
   name: "commits are final",
   did: "committed an entry that may still be overwritten",
   harm: "A client would be told that its write is safe, and could lose it.",
@@ -18,7 +18,7 @@ const COMMITTED: RuleWords = {
   paper: "Raft §5.3",
 };
 
-const MATCH_INDEX: RuleWords = {
+const MATCH_INDEX: RuleWording = {
   name: "accurate matchIndex",
   did: "is wrong about the entries that a follower holds",
   harm: "It can count copies that don't exist, or send the same entries forever.",
@@ -26,7 +26,7 @@ const MATCH_INDEX: RuleWords = {
   paper: "Raft §5.3",
 };
 
-const CONFLICTS: RuleWords = {
+const CONFLICTS: RuleWording = {
   name: "only conflicts are removed",
   did: "truncated entries that match the leader's log",
   harm: "The leader counts them as replicated, so an acknowledged write can be lost.",
@@ -34,7 +34,7 @@ const CONFLICTS: RuleWords = {
   paper: "Raft §5.3",
 };
 
-const SNAPSHOT: RuleWords = {
+const SNAPSHOT: RuleWording = {
   name: "snapshots are exact",
   did: "has a snapshot that doesn't match its log",
   harm: "A member that restores it has a different state from the others.",
@@ -42,7 +42,7 @@ const SNAPSHOT: RuleWords = {
   paper: "Raft §7",
 };
 
-const STALE_MESSAGES: RuleWords = {
+const STALE_MESSAGES: RuleWording = {
   name: "stale messages are ignored",
   did: "acted on a message from another term",
   harm: "Votes and acknowledgements from another term may no longer be valid.",
@@ -50,7 +50,7 @@ const STALE_MESSAGES: RuleWords = {
   paper: "Raft §5.1",
 };
 
-const HEALED: RuleWords = {
+const LIVENESS: RuleWording = {
   name: "a healed cluster works",
   did: "makes no progress with a connected majority",
   harm: "Clients get no response.",
@@ -58,7 +58,7 @@ const HEALED: RuleWords = {
     "A leader that cannot reach a majority must step down, and members without a leader must start an election.",
 };
 
-const FULL_LINK: RuleWords = {
+const SATURATED_LINK: RuleWording = {
   name: "large entries work on slow links",
   did: "let a large entry hold up its heartbeats, or sent it again",
   harm: "Large writes fail on a slow link.",
@@ -66,7 +66,7 @@ const FULL_LINK: RuleWords = {
   paper: "Raft §5.6",
 };
 
-const MEMBERS: RuleWords = {
+const MEMBERSHIP_CHANGES: RuleWording = {
   name: "one membership change at a time",
   did: "changed the membership too early",
   harm: "Two majorities can then exist that share no member, each with a leader of its own.",
@@ -74,7 +74,7 @@ const MEMBERS: RuleWords = {
   paper: "Raft §6",
 };
 
-export const EQUAL_STATES: RuleWords = {
+export const EQUAL_STATES: RuleWording = {
   name: "identical logs produce identical states",
   did: "has a different state from a member with the same log",
   harm: "Clients get different results from different members.",
@@ -130,7 +130,7 @@ export const RAFT_RULES = {
   "R2 the vote survives a restart": {
     meaning: "After a restart, a node remembers the vote that it granted.",
     story: "vote",
-    words: REMEMBERED,
+    words: PERSISTENT_STATE,
   },
   "R3 terms grow": {
     meaning: "A node's term never decreases.",
@@ -146,7 +146,7 @@ export const RAFT_RULES = {
   "R3 the term survives a restart": {
     meaning: "After a restart, a node's term is at least the term that it last announced.",
     story: "vote",
-    words: REMEMBERED,
+    words: PERSISTENT_STATE,
   },
   "R4 leader append-only": {
     meaning: "A leader never removes or replaces its own entries.",
@@ -183,27 +183,27 @@ export const RAFT_RULES = {
   "R7 state machine safety": {
     meaning: "All nodes commit and apply the same entry at an index.",
     story: "entry",
-    words: COMMITTED,
+    words: COMMIT_SAFETY,
   },
   "R7 entries are applied in order": {
     meaning: "Entries are applied by ascending index, without gaps.",
     story: "entry",
-    words: COMMITTED,
+    words: COMMIT_SAFETY,
   },
   "R8 commit index grows": {
     meaning: "The commit index of a running node never decreases.",
     story: "entry",
-    words: COMMITTED,
+    words: COMMIT_SAFETY,
   },
   "R8 commit within the log": {
     meaning: "The commit index never exceeds the last index of the log.",
     story: "entry",
-    words: COMMITTED,
+    words: COMMIT_SAFETY,
   },
   "R8 commit after a restart": {
     meaning: "A recovered commit index covers only committed entries.",
     story: "entry",
-    words: COMMITTED,
+    words: COMMIT_SAFETY,
   },
   "R9 own-term commit": {
     meaning: "A leader commits an entry by counting replicas only if the entry is from the current term.",
@@ -268,7 +268,7 @@ export const RAFT_RULES = {
   "R15 commit only what is verified": {
     meaning: "A follower commits only as far as its log is known to match the leader's.",
     story: "entry",
-    words: COMMITTED,
+    words: COMMIT_SAFETY,
   },
   "R16 snapshot of what is committed": {
     meaning: "A snapshot covers only committed entries.",
@@ -297,17 +297,17 @@ export const RAFT_RULES = {
   "R19 a healed core commits": {
     meaning: "A healthy, connected majority commits a new entry within a time limit.",
     story: "stall",
-    words: HEALED,
+    words: LIVENESS,
   },
   "R19 a healed core converges": {
     meaning: "The nodes of a healthy, connected majority catch up within a time limit.",
     story: "stall",
-    words: HEALED,
+    words: LIVENESS,
   },
   "R19 no election without need": {
     meaning: "A healthy, connected majority keeps its leader.",
     story: "stall",
-    words: HEALED,
+    words: LIVENESS,
   },
   "R20 no leader deposed without need": {
     meaning: "A follower that loses only its link to the leader doesn't depose the leader.",
@@ -321,11 +321,11 @@ export const RAFT_RULES = {
   },
   "R21 a full link deposes no leader": {
     meaning: "A large entry on a slow link causes no election.",
-    words: FULL_LINK,
+    words: SATURATED_LINK,
   },
   "R21 entries are sent once": {
     meaning: "If no messages are lost, the leader sends a large entry to each follower only about once.",
-    words: FULL_LINK,
+    words: SATURATED_LINK,
   },
   "R22 a quorum confirms a read": {
     meaning:
@@ -341,15 +341,15 @@ export const RAFT_RULES = {
 
   "M1 configurations overlap": {
     meaning: "Any two quorums of consecutive configurations share a node.",
-    words: MEMBERS,
+    words: MEMBERSHIP_CHANGES,
   },
   "M2 one change at a time": {
     meaning: "A leader appends a configuration only after the previous one has committed.",
-    words: MEMBERS,
+    words: MEMBERSHIP_CHANGES,
   },
   "M2 no change before a commit of the term": {
     meaning: "A leader appends a configuration only after an entry of its term has committed.",
-    words: MEMBERS,
+    words: MEMBERSHIP_CHANGES,
   },
   "M3 last configuration in the log": {
     meaning: "A node uses the last configuration in its log, committed or not.",
@@ -386,7 +386,7 @@ export const RAFT_RULES = {
 
   "D1 synced writes survive": {
     meaning: "A restart recovers everything that was synced.",
-    words: REMEMBERED,
+    words: PERSISTENT_STATE,
   },
   "D2 applied entries are durable": {
     meaning: "A member applies only entries that its own disk holds.",

@@ -11,7 +11,7 @@ export interface Rule {
   /** Set if clients can observe a violation. The explanation then includes a linearizability check of their history. */
   readonly isAboutAnswers?: true;
   /** The wording for explanations. If omitted, an explanation quotes the rule's name and the violation's detail. */
-  readonly words?: RuleWords;
+  readonly words?: RuleWording;
 }
 
 /** The explanation templates. For each one, `lab/explain` has a function that builds the explanation from a trace. */
@@ -27,7 +27,7 @@ export type StoryKind =
   | "stall";
 
 /** The wording of a violation for a reader who is learning Raft. Related rules share it. */
-export interface RuleWords {
+export interface RuleWording {
   /** The property that the rule protects: "fresh reads". */
   readonly name: string;
   /** A description of the violation, worded to follow a replica's name in a sentence. */

@@ -22,23 +22,23 @@ interface ReportOrigin extends Origin {
 const MISSING_SHOWN = 8;
 
 /** Creates the error for reports that cannot be merged. */
-export function unmergeable(problem: string): ReportError {
+export function mergeError(problem: string): ReportError {
   return new ReportError(`cannot merge: ${printable(problem)}`);
 }
 
 /** Checks that an earlier report can be resumed: it must have the same code, settings and shard. */
 export function requireResumable(earlier: ReportOrigin, wanted: Origin): void {
-  const refusal = (problem: string) =>
+  const resumeError = (problem: string) =>
     new ReportError(`--resume: ${earlier.file} is from ${printable(problem)}; use a different --report file`);
   const settingsOf = ({ shard, settings }: Origin) => ({
     ...(shard && { "--shard": formatShard(shard) }),
     ...settings,
   });
-  const setting = differenceOf(settingsOf(earlier), settingsOf(wanted));
+  const setting = firstDifference(settingsOf(earlier), settingsOf(wanted));
   if (setting !== undefined)
-    throw refusal(`another campaign (${setting.name} is ${setting.one} there, but ${setting.other} here)`);
-  const [then, now] = [describeCode(earlier.provenance), describeCode(wanted.provenance)];
-  if (then !== now) throw refusal(`${then}, but this is ${now}`);
+    throw resumeError(`another campaign (${setting.name} is ${setting.one} there, but ${setting.other} here)`);
+  const [earlierBuild, currentBuild] = [describeCode(earlier.provenance), describeCode(wanted.provenance)];
+  if (earlierBuild !== currentBuild) throw resumeError(`${earlierBuild}, but this is ${currentBuild}`);
 }
 
 /** Requires the same code, settings and number of shards in all parts. */
@@ -51,13 +51,13 @@ export function requireSameOrigin([first, ...others]: readonly ReportOrigin[]): 
   for (const part of others) {
     const [one, other] = [describeCode(first.provenance), describeCode(part.provenance)];
     if (one !== other) {
-      const which = `${first.file} is from ${one}, but ${part.file} is from ${other}`;
-      throw unmergeable(`mixed versions: ${which}; run all shards with one build`);
+      const detail = `${first.file} is from ${one}, but ${part.file} is from ${other}`;
+      throw mergeError(`mixed versions: ${detail}; run all shards with one build`);
     }
-    const setting = differenceOf(settingsOf(first), settingsOf(part));
+    const setting = firstDifference(settingsOf(first), settingsOf(part));
     if (setting !== undefined) {
-      const which = `${setting.name} is ${setting.one} in ${first.file}, but ${setting.other} in ${part.file}`;
-      throw unmergeable(`mixed settings: ${which}; run all shards with the same settings`);
+      const detail = `${setting.name} is ${setting.one} in ${first.file}, but ${setting.other} in ${part.file}`;
+      throw mergeError(`mixed settings: ${detail}; run all shards with the same settings`);
     }
   }
 }
@@ -68,9 +68,11 @@ export function requireEveryShard(
 ): void {
   const files = new Map<number, string>();
   for (const { file, shard } of parts) {
-    const twin = files.get(shard.index);
-    if (twin !== undefined)
-      throw unmergeable(`overlap: ${twin} and ${file} are both shard ${formatShard(shard)}; include each shard once`);
+    const duplicate = files.get(shard.index);
+    if (duplicate !== undefined)
+      throw mergeError(
+        `overlap: ${duplicate} and ${file} are both shard ${formatShard(shard)}; include each shard once`,
+      );
     files.set(shard.index, file);
   }
   const count = parts[0]?.shard.count ?? 0;
@@ -78,17 +80,17 @@ export function requireEveryShard(
   if (missing.length > 0) {
     const shown = missing.slice(0, MISSING_SHOWN).map((index) => formatShard({ index, count }));
     const more = missing.length > shown.length ? ` and ${missing.length - shown.length} more` : "";
-    const which = missing.length === 1 ? `shard ${shown} is` : `shards ${shown.join(", ")}${more} are`;
-    throw unmergeable(`gap: ${which} missing; include the reports of all ${count} shards`);
+    const subject = missing.length === 1 ? `shard ${shown} is` : `shards ${shown.join(", ")}${more} are`;
+    throw mergeError(`gap: ${subject} missing; include the reports of all ${count} shards`);
   }
   for (const { file, shard, runs, runsDue } of parts) {
     if (runs >= runsDue) continue;
-    const which = `${file} has ${runs} of the ${runsDue} runs of shard ${formatShard(shard)}`;
-    throw unmergeable(`unfinished: ${which}; wait for it, or run it again with --resume`);
+    const detail = `${file} has ${runs} of the ${runsDue} runs of shard ${formatShard(shard)}`;
+    throw mergeError(`unfinished: ${detail}; wait for it, or run it again with --resume`);
   }
 }
 
-function differenceOf(
+function firstDifference(
   ones: Origin["settings"],
   others: Origin["settings"],
 ): Record<"name" | "one" | "other", string> | undefined {

@@ -37,7 +37,7 @@ export function provenanceOf({ root, version }: { readonly root: string; readonl
   return {
     version,
     ...(commit !== undefined && { commit }),
-    build: buildOf(root),
+    build: buildDigest(root),
     node: process.version,
     platform: `${process.platform} ${process.arch}`,
     cores: os.availableParallelism(),
@@ -54,7 +54,7 @@ export function describeCode({ version, commit, build, node }: Provenance): stri
 }
 
 /** Hashes the sources in a git clone, or the bundle in a package or container image, which has no sources. */
-function buildOf(root: string): string {
+function buildDigest(root: string): string {
   const pattern = existsSync(path.join(root, "src")) ? "src/**/*.ts" : "dist/programs/*.mjs";
   const files = globSync(pattern, { cwd: root }).filter((file) => !file.endsWith(".test.ts"));
   return digestOf(files.sort().flatMap((file) => [file, readFileSync(path.join(root, file))]));
@@ -67,7 +67,7 @@ function commitOfSources(root: string): string | undefined {
   return commit && `${commit}${git(root, "status", "--porcelain", "--", "src") === "" ? "" : "+"}`;
 }
 
-function git(root: string, ...words: readonly string[]): string | undefined {
-  const { status, stdout } = spawnSync("git", words, { cwd: root, encoding: "utf8" });
+function git(root: string, ...args: readonly string[]): string | undefined {
+  const { status, stdout } = spawnSync("git", args, { cwd: root, encoding: "utf8" });
   return status === 0 ? stdout.trim() : undefined;
 }

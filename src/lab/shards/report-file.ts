@@ -19,9 +19,9 @@ export interface ReportFile<Report = unknown> {
  * Writes a report atomically: a reader finds the old one or the new one, complete, even after a crash of the machine.
  */
 export function writeReportFile(file: string, report: object): void {
-  const draft = `${file}.part`;
-  writeFileSync(draft, `${JSON.stringify(report, null, 2)}\n`, { flush: true });
-  renameSync(draft, file);
+  const tempFile = `${file}.part`;
+  writeFileSync(tempFile, `${JSON.stringify(report, null, 2)}\n`, { flush: true });
+  renameSync(tempFile, file);
 }
 
 /**

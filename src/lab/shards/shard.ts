@@ -24,7 +24,7 @@ export function formatShard({ index, count }: Shard): string {
  * consecutive and differ by at most one item: 10 items in 4 shards give 3, 3, 2 and 2. With more shards than items, the
  * last shares are empty.
  */
-export function shareOf({ index, count }: Shard, total: number): { readonly start: number; readonly end: number } {
+export function shardRange({ index, count }: Shard, total: number): { readonly start: number; readonly end: number } {
   // The simpler `total * index / count` could exceed Number.MAX_SAFE_INTEGER.
   const itemsOfFirst = (shards: number) => shards * Math.floor(total / count) + Math.min(shards, total % count);
   return { start: itemsOfFirst(index - 1), end: itemsOfFirst(index) };

@@ -111,7 +111,7 @@ const coreOnlySituations: readonly string[] = [
   "crashes after applying",
 ];
 
-const ofDatabase = [
+const databaseSituations = [
   "power lost",
   "process killed",
   "pauses of all at once",
@@ -143,30 +143,30 @@ const ofDatabase = [
 ] as const;
 
 /** The counters of the system `members`. */
-export const memberSituations: readonly Situation[] = /* @__PURE__ */ ofMembers();
+export const memberSituations: readonly Situation[] = /* @__PURE__ */ listMemberSituations();
 
 /** This is a function so that tree shaking can drop the call tables from bundles that don't use the list. */
-function ofMembers(): readonly Situation[] {
+function listMemberSituations(): readonly Situation[] {
   return [
     ...situations.filter((situation) => !coreOnlySituations.includes(situation)),
-    ...ofDatabase,
+    ...databaseSituations,
     ...callSituations(),
   ];
 }
 
-export type Situation = (typeof situations)[number] | (typeof ofDatabase)[number] | CallSituation;
+export type Situation = (typeof situations)[number] | (typeof databaseSituations)[number] | CallSituation;
 
 /** How often each situation occurred; those that did not are absent. */
 export type Coverage = Readonly<Partial<Record<Situation, number>>>;
 
 /** Undesirable situations. A count of zero is not a gap in coverage. */
-export const unwanted: readonly Situation[] = ["histories too hard to check"];
+export const unwantedSituations: readonly Situation[] = ["histories too hard to check"];
 
 /** Counts the situations of one run. */
 export class CoverageCounter {
   readonly #counts = new Map<Situation, number>();
 
-  note(situation: Situation, times = 1): void {
+  increment(situation: Situation, times = 1): void {
     this.#counts.set(situation, (this.#counts.get(situation) ?? 0) + times);
   }
 

@@ -47,11 +47,13 @@ export interface FixedSettings {
 }
 
 /** Returns the settings of a seed. */
-export function drawSettings(seed: string, { system, voters }: FixedSettings = {}): RunSettings {
+export function generateSettings(seed: string, { system, voters }: FixedSettings = {}): RunSettings {
   const prng = new Prng(`${seed}/settings`);
-  const drawn =
-    system === "members" ? withStreams(new Prng(`${seed}/lanes`), drawMembers(prng, seed)) : drawCore(prng, seed);
-  const settings = withCalls(new Prng(`${seed}/call rates`), withDeathNotices(new Prng(`${seed}/deaths`), drawn));
+  const base =
+    system === "members"
+      ? withStreams(new Prng(`${seed}/lanes`), randomMembersSettings(prng, seed))
+      : randomCoreSettings(prng, seed);
+  const settings = withCalls(new Prng(`${seed}/call rates`), withDeathNotices(new Prng(`${seed}/deaths`), base));
   return voters === undefined ? settings : resized(settings, voters);
 }
 
@@ -77,11 +79,11 @@ function withCalls(prng: Prng, settings: RunSettings): RunSettings {
  * Enables delayed responses and stalled disks (see faults/coincidences.ts). Database runs enable them more often,
  * because they have more variants of both.
  */
-function withCoincidences(prng: Prng, settings: RunSettings): RunSettings {
+function withCombinedFaults(prng: Prng, settings: RunSettings): RunSettings {
   const chance = settings.database === undefined ? 0.3 : 0.6;
-  const sometimes = (name: keyof Rates, timeouts: { from: number; to: number }) =>
+  const maybeRate = (name: keyof Rates, timeouts: { from: number; to: number }) =>
     prng.chance(chance) ? { [name]: logUniform(prng, timeouts) * ELECTION_MS } : {};
-  const rates = { ...sometimes("heldAnswers", { from: 0.5, to: 4 }), ...sometimes("stalledDisk", { from: 2, to: 8 }) };
+  const rates = { ...maybeRate("heldAnswers", { from: 0.5, to: 4 }), ...maybeRate("stalledDisk", { from: 2, to: 8 }) };
   return { ...settings, rates: { ...settings.rates, ...rates } };
 }
 
@@ -98,15 +100,15 @@ function withDeathNotices(prng: Prng, settings: RunSettings): RunSettings {
  * and reorders messages in either mode, because safety must not depend on the transport.
  */
 function withStreams(prng: Prng, settings: RunSettings): RunSettings {
-  const isNarrow = prng.chance(0.4);
-  if (!isNarrow && prng.chance(1 / 6)) return settings;
-  const network = isNarrow ? { ...settings.network, bytesPerMs: prng.pick([30, 100]) } : settings.network;
+  const limitsBandwidth = prng.chance(0.4);
+  if (!limitsBandwidth && prng.chance(1 / 6)) return settings;
+  const network = limitsBandwidth ? { ...settings.network, bytesPerMs: prng.pick([30, 100]) } : settings.network;
   return { ...settings, raft: { ...settings.raft, transport: "stream" }, network };
 }
 
 function resized(settings: RunSettings, voters: number): RunSettings {
-  const { nodes, voters: drawn, database } = settings;
-  const all = nodeNames(database === undefined ? "n" : "a", voters + nodes.length - drawn.length);
+  const { nodes, voters: oldVoters, database } = settings;
+  const all = nodeNames(database === undefined ? "n" : "a", voters + nodes.length - oldVoters.length);
   return { ...settings, nodes: all, voters: all.slice(0, voters) };
 }
 
@@ -115,27 +117,31 @@ function nodeNames(letter: "n" | "a", count: number): string[] {
   return Array.from({ length: count }, (_, at) => `${letter}${at + 1}`);
 }
 
-function drawCore(prng: Prng, seed: string): RunSettings {
-  const general = withCoincidences(new Prng(`${seed}/coincidences`), drawGeneral(prng));
-  if (prng.chance(0.35)) return stressingLeases(prng, general);
+function randomCoreSettings(prng: Prng, seed: string): RunSettings {
+  const general = withCombinedFaults(new Prng(`${seed}/coincidences`), randomGeneralSettings(prng));
+  if (prng.chance(0.35)) return withLeaseStress(prng, general);
   if (!prng.chance(0.15)) return general;
   return { ...general, network: { ...general.network, heldType: prng.pick(heldTypes) } };
 }
 
-function drawGeneral(prng: Prng): RunSettings {
+function randomGeneralSettings(prng: Prng): RunSettings {
   const size = prng.pick([1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7, 9]);
   const spares = prng.integer({ from: 0, to: Math.min(3, 10 - size) });
   const nodes = nodeNames("n", size + spares);
-  const raft = drawRaft(prng);
+  const raft = randomRaftSettings(prng);
   return {
     nodes,
     voters: nodes.slice(0, size),
     raft,
-    clocks: drawClocks(prng, { nodes, drift: raft.clockDriftMax ?? 0, shares: prng.pick([[0], [0, 1, prng.float()]]) }),
-    network: drawNetwork(prng),
-    process: drawProcess(prng),
-    clients: drawClients(prng),
-    rates: drawRates(prng),
+    clocks: randomClocks(prng, {
+      nodes,
+      drift: raft.clockDriftMax ?? 0,
+      shares: prng.pick([[0], [0, 1, prng.float()]]),
+    }),
+    network: randomNetworkSettings(prng),
+    process: randomProcessSettings(prng),
+    clients: randomClientSettings(prng),
+    rates: randomRates(prng),
     safetyMs: 20_000,
     operationsMin: 200,
   };
@@ -144,7 +150,7 @@ function drawGeneral(prng: Prng): RunSettings {
 /**
  * Fast clusters with isolated leaders and the maximum clock drift. They expose a leader that trusts its lease too long.
  */
-function stressingLeases(prng: Prng, general: RunSettings): RunSettings {
+function withLeaseStress(prng: Prng, general: RunSettings): RunSettings {
   const nodes = nodeNames("n", prng.integer({ from: 3, to: 5 }));
   const { rates, network, farApart } = prng.pick(leaseStresses);
   const drift = farApart === true ? 0.9 : prng.pick([0.1, 0.5, 0.5]);
@@ -155,8 +161,8 @@ function stressingLeases(prng: Prng, general: RunSettings): RunSettings {
     voters: nodes,
     raft: { ...general.raft, replication: "eager", heartbeatTicks: 1, leaseReads: true, clockDriftMax: drift },
     clocks: {
-      ...drawClocks(prng, { nodes, drift, shares: farApart === true ? [1] : [0, 1] }),
-      ...drawClocks(prng, { nodes: slow, drift, shares: [0] }),
+      ...randomClocks(prng, { nodes, drift, shares: farApart === true ? [1] : [0, 1] }),
+      ...randomClocks(prng, { nodes: slow, drift, shares: [0] }),
     },
     network: { ...general.network, delayMs: 5, loss: 0, duplication: 0, holding: 0.01, ...network },
     process: { ...general.process, gatherMs: 0, syncMs: 1, applyMs: 0, crashAtBoundary: 0, downMaxMs: ELECTION_MS / 2 },
@@ -193,10 +199,13 @@ const leaseStresses: readonly {
 /** Machines that may join later. */
 const SPARES = 6;
 
-function drawMembers(prng: Prng, seed: string): RunSettings {
-  const settings = withCatchUpCheck(new Prng(`${seed}/catch-up`), drawDatabase(prng));
-  const paced = prng.chance(0.5) ? withTightLimits(prng, settings) : settings;
-  return withCoincidences(new Prng(`${seed}/coincidences`), withLargeRevisions(new Prng(`${seed}/revisions`), paced));
+function randomMembersSettings(prng: Prng, seed: string): RunSettings {
+  const settings = withCatchUpCheck(new Prng(`${seed}/catch-up`), randomDatabaseSettings(prng));
+  const limited = prng.chance(0.5) ? withTightLimits(prng, settings) : settings;
+  return withCombinedFaults(
+    new Prng(`${seed}/coincidences`),
+    withLargeRevisions(new Prng(`${seed}/revisions`), limited),
+  );
 }
 
 /** The check makes a run longer, so only some seeds have it. */
@@ -240,12 +249,12 @@ function withTightLimits(prng: Prng, { raft, network, database, ...others }: Dat
 type DatabaseRun = RunSettings & Required<Pick<RunSettings, "database">>;
 
 /** Generates database settings: Raft as the database configures it, with small limits that make rare events common. */
-function drawDatabase(prng: Prng): DatabaseRun {
+function randomDatabaseSettings(prng: Prng): DatabaseRun {
   const nodes = nodeNames("a", prng.pick([3, 3, 3, 5]) + SPARES);
-  const general = drawGeneral(prng);
+  const general = randomGeneralSettings(prng);
   const sometimes = (probability: number): number => (prng.chance(0.5) ? probability : 0);
   const { tickMs, electionTimeoutTicks, heartbeatTicks, clockDriftMax = 0 } = general.raft;
-  const times = ELECTION_MS;
+  const timeoutMs = ELECTION_MS;
   return {
     ...general,
     nodes,
@@ -261,7 +270,7 @@ function drawDatabase(prng: Prng): DatabaseRun {
       inflightBytesMax: prng.pick([100, 1_000_000]),
       uncommittedBytesMax: prng.pick([1000, 1_000_000]),
     },
-    clocks: drawClocks(prng, { nodes, drift: clockDriftMax, shares: prng.pick([[0], [0, 1, prng.float()]]) }),
+    clocks: randomClocks(prng, { nodes, drift: clockDriftMax, shares: prng.pick([[0], [0, 1, prng.float()]]) }),
     // These clients don't retry writes, so a member without a quorum blocks them. More clients keep the load up.
     clients: { ...general.clients, count: 3 * general.clients.count, giveUpMs: 24 * ELECTION_MS },
     safetyMs: 12_000,
@@ -294,17 +303,17 @@ function drawDatabase(prng: Prng): DatabaseRun {
     },
     rates: {
       ...general.rates,
-      membership: logUniform(prng, { from: 2 * times, to: 10 * times }),
-      lease: logUniform(prng, { from: times / 2, to: 2 * times }),
-      compaction: logUniform(prng, { from: 2 * times, to: 20 * times }),
-      watch: 4 * times,
-      upgrade: 4 * times,
-      users: times,
+      membership: logUniform(prng, { from: 2 * timeoutMs, to: 10 * timeoutMs }),
+      lease: logUniform(prng, { from: timeoutMs / 2, to: 2 * timeoutMs }),
+      compaction: logUniform(prng, { from: 2 * timeoutMs, to: 20 * timeoutMs }),
+      watch: 4 * timeoutMs,
+      upgrade: 4 * timeoutMs,
+      users: timeoutMs,
     },
   };
 }
 
-function drawRaft(prng: Prng): RunSettings["raft"] {
+function randomRaftSettings(prng: Prng): RunSettings["raft"] {
   return {
     tickMs: TICK_MS,
     electionTimeoutTicks: ELECTION_TICKS,
@@ -324,7 +333,7 @@ function drawRaft(prng: Prng): RunSettings["raft"] {
 }
 
 /** Generates clocks that run fast by a fraction of the maximum `drift`, picked at random from `shares`. */
-function drawClocks(
+function randomClocks(
   prng: Prng,
   { nodes, drift, shares }: { nodes: readonly string[]; drift: number; shares: readonly number[] },
 ): RunSettings["clocks"] {
@@ -332,26 +341,26 @@ function drawClocks(
   return Object.fromEntries(nodes.map((id) => [id, clock()]));
 }
 
-function drawNetwork(prng: Prng): NetworkSettings {
-  const on = () => prng.chance(0.5);
+function randomNetworkSettings(prng: Prng): NetworkSettings {
+  const coinFlip = () => prng.chance(0.5);
   return {
     delayMs: prng.pick([1, 5, 5, 20, 20, 80]),
-    loss: on() ? logUniform(prng, { from: 0.005, to: 0.3 }) : 0,
-    duplication: on() ? logUniform(prng, { from: 0.01, to: 0.5 }) : 0,
-    jitter: on() ? logUniform(prng, { from: 0.05, to: 1 }) : 0,
+    loss: coinFlip() ? logUniform(prng, { from: 0.005, to: 0.3 }) : 0,
+    duplication: coinFlip() ? logUniform(prng, { from: 0.01, to: 0.5 }) : 0,
+    jitter: coinFlip() ? logUniform(prng, { from: 0.05, to: 1 }) : 0,
     jitterMs: logUniform(prng, { from: 5, to: 300 }),
-    holding: on() ? logUniform(prng, { from: 0.0005, to: 0.02 }) : 0,
+    holding: coinFlip() ? logUniform(prng, { from: 0.0005, to: 0.02 }) : 0,
     heldMaxMs: prng.integer({ from: 1, to: 10 }) * ELECTION_MS,
   };
 }
 
-function drawProcess(prng: Prng): ProcessSettings {
-  const on = () => prng.chance(0.5);
+function randomProcessSettings(prng: Prng): ProcessSettings {
+  const coinFlip = () => prng.chance(0.5);
   return {
     gatherMs: prng.pick([0, 0, 0, 0, 20, 60]),
     syncMs: prng.pick([0, 0, 2, 5, 20, 100]),
     applyMs: prng.pick([0, 0, 10]),
-    slowness: on() ? logUniform(prng, { from: 0.01, to: 0.5 }) : 0,
+    slowness: coinFlip() ? logUniform(prng, { from: 0.01, to: 0.5 }) : 0,
     slowMaxMs: logUniform(prng, { from: 10, to: 1000 }),
     pipelineMax: prng.pick([1, 2, 4]),
     crashAtBoundary: prng.chance(0.4) ? logUniform(prng, { from: 0.0003, to: 0.003 }) : 0,
@@ -364,7 +373,7 @@ function drawProcess(prng: Prng): ProcessSettings {
   };
 }
 
-function drawClients(prng: Prng): ClientSettings {
+function randomClientSettings(prng: Prng): ClientSettings {
   return {
     count: prng.integer({ from: 6, to: 10 }),
     keys: prng.pick([1, 2, 3, 6]),
@@ -376,22 +385,22 @@ function drawClients(prng: Prng): ClientSettings {
   };
 }
 
-function drawRates(prng: Prng): Rates {
-  const times = ELECTION_MS;
-  const sometimes = (name: keyof Rates, { from, to, chance = 0.5 }: { from: number; to: number; chance?: number }) =>
-    prng.chance(chance) ? { [name]: logUniform(prng, { from: from * times, to: to * times }) } : {};
+function randomRates(prng: Prng): Rates {
+  const timeoutMs = ELECTION_MS;
+  const maybeRate = (name: keyof Rates, { from, to, chance = 0.5 }: { from: number; to: number; chance?: number }) =>
+    prng.chance(chance) ? { [name]: logUniform(prng, { from: from * timeoutMs, to: to * timeoutMs }) } : {};
   return {
     operation: prng.pick([30, 60, 90]),
-    ...sometimes("partition", { from: 2, to: 20 }),
-    ...sometimes("cutOffLeader", { from: 4, to: 20 }),
-    ...sometimes("swizzle", { from: 8, to: 30, chance: 0.3 }),
-    ...sometimes("clog", { from: 2, to: 20 }),
-    ...sometimes("crash", { from: 2, to: 20 }),
-    ...sometimes("crashMany", { from: 8, to: 40, chance: 0.2 }),
-    ...sometimes("pause", { from: 2, to: 20 }),
-    ...sometimes("wipe", { from: 10, to: 40, chance: 0.2 }),
-    ...sometimes("membership", { from: 0.5, to: 10 }),
-    ...sometimes("transfer", { from: 1, to: 10 }),
-    ...sometimes("campaign", { from: 1, to: 10 }),
+    ...maybeRate("partition", { from: 2, to: 20 }),
+    ...maybeRate("cutOffLeader", { from: 4, to: 20 }),
+    ...maybeRate("swizzle", { from: 8, to: 30, chance: 0.3 }),
+    ...maybeRate("clog", { from: 2, to: 20 }),
+    ...maybeRate("crash", { from: 2, to: 20 }),
+    ...maybeRate("crashMany", { from: 8, to: 40, chance: 0.2 }),
+    ...maybeRate("pause", { from: 2, to: 20 }),
+    ...maybeRate("wipe", { from: 10, to: 40, chance: 0.2 }),
+    ...maybeRate("membership", { from: 0.5, to: 10 }),
+    ...maybeRate("transfer", { from: 1, to: 10 }),
+    ...maybeRate("campaign", { from: 1, to: 10 }),
   };
 }

@@ -19,7 +19,7 @@ test("EventQueue runs events in time order, and simultaneous events in schedulin
     happened,
     [...planned].sort((a, b) => a.at - b.at || a.order - b.order),
   );
-  assert.equal(queue.happened, 500);
+  assert.equal(queue.executedCount, 500);
 });
 
 test("EventQueue.step advances the clock without running an event that is not due", () => {

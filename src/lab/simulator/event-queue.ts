@@ -1,11 +1,11 @@
 // Virtual time: a queue of future events, and a clock that jumps from one event to the next.
 import { Heap } from "../../base/index.ts";
 
-interface Scheduled {
+interface ScheduledEvent {
   readonly at: number;
   /** Breaks ties, so that the order of events doesn't depend on how the heap works. */
   readonly order: number;
-  readonly happen: () => void;
+  readonly callback: () => void;
 }
 
 /**
@@ -13,8 +13,8 @@ interface Scheduled {
  */
 export class EventQueue {
   #now = 0;
-  #scheduled = 0;
-  #happened = 0;
+  #scheduledCount = 0;
+  #executedCount = 0;
   readonly #heap = new Heap(isEarlier);
 
   get now(): number {
@@ -24,18 +24,18 @@ export class EventQueue {
     return this.#heap.size;
   }
   /** The number of events that have run. */
-  get happened(): number {
-    return this.#happened;
+  get executedCount(): number {
+    return this.#executedCount;
   }
 
   /** Schedules an event `delay` ms from now. */
-  after(delay: number, happen: () => void): void {
-    this.at(this.#now + delay, happen);
+  after(delay: number, callback: () => void): void {
+    this.at(this.#now + delay, callback);
   }
 
   /** Schedules an event at `time`, or now if that is in the past. */
-  at(time: number, happen: () => void): void {
-    this.#heap.push({ at: Math.max(time, this.#now), order: this.#scheduled++, happen });
+  at(time: number, callback: () => void): void {
+    this.#heap.push({ at: Math.max(time, this.#now), order: this.#scheduledCount++, callback });
   }
 
   /** Runs the next event and returns true if it is due by `until`. Otherwise advances the clock to `until`. */
@@ -47,12 +47,12 @@ export class EventQueue {
     }
     this.#heap.pop();
     this.#now = first.at;
-    this.#happened++;
-    first.happen();
+    this.#executedCount++;
+    first.callback();
     return true;
   }
 }
 
-function isEarlier(one: Scheduled, other: Scheduled): boolean {
+function isEarlier(one: ScheduledEvent, other: ScheduledEvent): boolean {
   return one.at < other.at || (one.at === other.at && one.order < other.order);
 }

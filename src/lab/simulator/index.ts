@@ -7,12 +7,12 @@ export {
   memberSituations,
   type Situation,
   situations,
-  unwanted,
+  unwantedSituations,
 } from "./coverage.ts";
 export { describeCommand } from "./database/commands.ts";
 export type { DatabaseSystem } from "./database/database-system.ts";
-export type { SimulatedMember, Waiting } from "./database/member.ts";
-export { drawSettings, type SystemName } from "./draw-settings.ts";
+export type { PendingCallbacks, SimulatedMember } from "./database/member.ts";
+export { generateSettings, type SystemName } from "./draw-settings.ts";
 export { EventQueue } from "./event-queue.ts";
 export {
   type ExhaustiveProgress,
@@ -34,14 +34,14 @@ export {
 export { HASH_START, hashBytes, hashText } from "./hash.ts";
 export { committedHash, committedMembership } from "./invariants/ground-truth.ts";
 export { isRaftMessage, RaftInvariants } from "./invariants/raft-invariants.ts";
-export { noteCompaction, noteRecovery, nothingSynced } from "./invariants/synced-state.ts";
+export { nothingSynced, recordCompaction, recordRecovery } from "./invariants/synced-state.ts";
 export { WatchedNode } from "./invariants/watched-node.ts";
 export { type ObservedNode, observeNode, type SyncedState, type WatchedReplica } from "./invariants/watched-replica.ts";
 export type { Recovery } from "./liveness.ts";
 export { CRASH_CLASSES, type CrashClass, CrashDisk, type OperationFault } from "./machine/crash-disk.ts";
 export { MachineDisk } from "./machine/machine-disk.ts";
 export { MemoryEngines } from "./machine/memory-engines.ts";
-export { drawCut, linksWhere } from "./network/partitions.ts";
+export { linksWhere, randomPartition } from "./network/partitions.ts";
 export { haveDisjointQuorums, isQuorumOf, subsetsOf } from "./quorums.ts";
 export {
   defaultDatabase,
@@ -52,8 +52,8 @@ export {
   scenarioOf,
 } from "./scenario.ts";
 export type { RunSettings } from "./settings.ts";
-export type { Sameness } from "./shrink/search.ts";
-export { type ShrinkOptions, type ShrinkProgress, type ShrinkResult, shrink, shrinking } from "./shrink/shrink.ts";
+export type { FailureMatch } from "./shrink/search.ts";
+export { type ShrinkOptions, type ShrinkProgress, type ShrinkResult, shrink, shrinkStepwise } from "./shrink/shrink.ts";
 export { createWorld, type SeedReport, type SimulateOptions, simulateSeed } from "./simulate-seed.ts";
 export { SteppedRun } from "./stepped-run.ts";
 export {

@@ -14,7 +14,7 @@ import { isQuorumOf } from "./quorums.ts";
 import { electionMs } from "./settings.ts";
 import { partition } from "./tracing/trace-events.ts";
 import { RuleBroken } from "./violation.ts";
-import { canDoWithout, type World } from "./world.ts";
+import { keepsQuorumWithout, type World } from "./world.ts";
 
 /**
  * The time limit for electing a leader, in election timeouts: 2 for delayed messages, 2 for a stale leader to step
@@ -31,20 +31,20 @@ const CONVERGED_WITHIN = 20 + ELECTED_WITHIN;
  * The extra time per entry to replicate, in election timeouts. With the smallest limits, "eager" replication sends one
  * entry per round trip, and "thrifty" replication sends one per heartbeat.
  */
-const ENTRY_BY_ROUND_TRIP = 0.1;
-const ENTRY_BY_HEARTBEAT = 0.6;
+const EAGER_TIME_PER_ENTRY = 0.1;
+const THRIFTY_TIME_PER_ENTRY = 0.6;
 /** Messages in flight at the time of healing, such as a TimeoutNow, arrive within this many election timeouts. */
 const LATE_ARRIVALS = 2;
 /** The clients' timeout in this phase, in election timeouts. It is short because their member may be an outsider. */
-const CLIENTS_WAIT = 4;
-/** After SETTLED_AFTER election timeouts, the leader must remain unchanged for another CALM election timeouts. */
+const CLIENT_TIMEOUT = 4;
+/** After SETTLED_AFTER election timeouts, the leader must remain unchanged for another STABLE_FOR election timeouts. */
 const SETTLED_AFTER = 4;
-const CALM = 5;
+const STABLE_FOR = 5;
 /**
  * For runs with limited bandwidth: the transfer time of the large value in election timeouts, and the maximum ratio of
  * the bytes sent to the value's size.
  */
-const LARGE_WRITE_TAKES = 3;
+const LARGE_WRITE_DURATION = 3;
 const LARGE_WRITE_SENT_MAX = 1.2;
 
 /** The key for this phase's writes. No other operation uses it. */
@@ -61,35 +61,39 @@ export function checkLiveness(world: World, outsiders: Outsiders | undefined): R
   let healedAt = world.queue.now;
   let cut = heal(world, outsiders);
   let probeWithin = probeWithinMs(world);
-  const hasWritten = probe(world);
-  let commits = world.run(probeWithin, hasWritten);
-  if (!commits && !hasElectableNode(coreOf(world))) {
+  const hasWritten = startProbeWrites(world);
+  let hasCommitted = world.run(probeWithin, hasWritten);
+  if (!hasCommitted && !hasElectableNode(healedMachines(world))) {
     healedAt = world.queue.now;
     cut = heal(world, undefined);
     probeWithin = probeWithinMs(world);
-    commits = world.run(probeWithin, hasWritten);
+    hasCommitted = world.run(probeWithin, hasWritten);
   }
-  if (!commits) {
-    broken("R19 a healed core commits", `no write was committed within ${Math.round(probeWithin)} virtual ms`, world);
+  if (!hasCommitted) {
+    throwViolation(
+      "R19 a healed core commits",
+      `no write was committed within ${Math.round(probeWithin)} virtual ms`,
+      world,
+    );
   }
   const unit = electionMs(world.settings);
-  const core = coreOf(world);
+  const core = healedMachines(world);
   const probeAfterMs = world.queue.now - healedAt;
   const convergedWithin = convergedWithinMs(world);
-  if (!world.run(convergedWithin, converged(world, core))) {
-    broken("R19 a healed core converges", `logs differ ${Math.round(convergedWithin)} virtual ms later`, world);
+  if (!world.run(convergedWithin, convergenceCheck(world, core))) {
+    throwViolation("R19 a healed core converges", `logs differ ${Math.round(convergedWithin)} virtual ms later`, world);
   }
   const convergedAfterMs = world.queue.now - healedAt;
   world.run(SETTLED_AFTER * unit);
   requireStableLeader(world, "R19 no election without need", "no fault was injected");
   writeLargeValue(world, core);
   cutOffOneFollower(world, core, cut);
-  world.sweepIsDue();
+  world.runPeriodicChecks();
   return { probeAfterMs, convergedAfterMs };
 }
 
-function coreOf(world: World): readonly SimulatedMachine[] {
-  return world.machines.filter(({ excluded, retired }) => !excluded && !retired);
+function healedMachines(world: World): readonly SimulatedMachine[] {
+  return world.machines.filter(({ staysFaulty: excluded, retired }) => !excluded && !retired);
 }
 
 function longestLogOf(core: readonly SimulatedMachine[]): number {
@@ -97,25 +101,25 @@ function longestLogOf(core: readonly SimulatedMachine[]): number {
 }
 
 function probeWithinMs(world: World): number {
-  const core = coreOf(world);
+  const core = healedMachines(world);
   const longest = longestLogOf(core);
   const uncommitted = Math.max(0, longest - world.invariants.truth.committed.length);
   const missing = longest - shortestVoterLog(world, core);
-  const entries = uncommitted * ENTRY_BY_ROUND_TRIP + missing * entryAllowance(world);
+  const entries = uncommitted * EAGER_TIME_PER_ENTRY + missing * entryAllowance(world);
   return (ELECTED_WITHIN + entries) * electionMs(world.settings);
 }
 
 /** A member that was just added starts after `installMs`, and needs the whole log. */
 function convergedWithinMs(world: World): number {
   const { settings } = world;
-  const entries = longestLogOf(coreOf(world)) * entryAllowance(world);
+  const entries = longestLogOf(healedMachines(world)) * entryAllowance(world);
   const { connections, giveUpMs } = settings.clients;
   const waitMs = Math.max(settings.database?.installMs ?? 0, connections === true ? 0 : giveUpMs);
   return (CONVERGED_WITHIN + entries) * electionMs(settings) + waitMs;
 }
 
 function entryAllowance({ settings }: World): number {
-  return settings.raft.replication === "thrifty" ? ENTRY_BY_HEARTBEAT : ENTRY_BY_ROUND_TRIP;
+  return settings.raft.replication === "thrifty" ? THRIFTY_TIME_PER_ENTRY : EAGER_TIME_PER_ENTRY;
 }
 
 /**
@@ -127,8 +131,8 @@ function entryAllowance({ settings }: World): number {
  */
 function hasElectableNode(core: readonly SimulatedMachine[]): boolean {
   const nodes = core.flatMap(({ id, running }) => (running === undefined ? [] : [{ id, ...running }]));
-  return nodes.some(({ id, node: { membership }, handed: own }) => {
-    const voting = nodes.filter(({ handed }) => {
+  return nodes.some(({ id, node: { membership }, readyLog: own }) => {
+    const voting = nodes.filter(({ readyLog: handed }) => {
       return handed.lastTerm < own.lastTerm || (handed.lastTerm === own.lastTerm && handed.lastIndex <= own.lastIndex);
     });
     return membership.voters.includes(id) && isQuorumOf(membership, new Set(voting.map((voter) => voter.id)));
@@ -137,9 +141,10 @@ function hasElectableNode(core: readonly SimulatedMachine[]): boolean {
 
 function requireStableLeader(world: World, rule: RuleName, event: string): void {
   const term = world.leader?.running?.node.term;
-  world.run(CALM * electionMs(world.settings));
+  world.run(STABLE_FOR * electionMs(world.settings));
   const after = world.leader?.running?.node.term;
-  if (after === undefined || after !== term) broken(rule, `term ${term} became ${after} although ${event}`, world);
+  if (after === undefined || after !== term)
+    throwViolation(rule, `term ${term} became ${after} although ${event}`, world);
 }
 
 /**
@@ -148,7 +153,7 @@ function requireStableLeader(world: World, rule: RuleName, event: string): void 
 function writeLargeValue(world: World, core: readonly SimulatedMachine[]): void {
   const { bandwidth, leader, settings } = world;
   if (bandwidth === undefined || leader === undefined) return;
-  const bytes = Math.ceil(LARGE_WRITE_TAKES * electionMs(settings) * bandwidth.bytesPerMs);
+  const bytes = Math.ceil(LARGE_WRITE_DURATION * electionMs(settings) * bandwidth.bytesPerMs);
   const links = core.map(({ id }) => ({ from: leader.id, to: id }));
   const before = links.map((link) => bandwidth.entryBytes(link));
   const client = world.clients.find(({ isIdle }) => isIdle);
@@ -158,7 +163,7 @@ function writeLargeValue(world: World, core: readonly SimulatedMachine[]): void 
   for (const [at, link] of links.entries()) {
     const sent = bandwidth.entryBytes(link) - (before[at] ?? 0);
     if (sent <= LARGE_WRITE_SENT_MAX * bytes) continue;
-    broken("R21 entries are sent once", `${link.to} was sent ${sent} bytes for a value of ${bytes}`, world);
+    throwViolation("R21 entries are sent once", `${link.to} was sent ${sent} bytes for a value of ${bytes}`, world);
   }
 }
 
@@ -173,7 +178,7 @@ function cutOffOneFollower(world: World, core: readonly SimulatedMachine[], cut:
     return id !== leader?.id && membership.voters.includes(id) && isQuorumOf(membership, others(id));
   });
   if (leader === undefined || spare === undefined) return;
-  world.coverage.note("followers cut off from the leader alone");
+  world.coverage.increment("followers cut off from the leader alone");
   const [one, other] = [leader.id, spare.id];
   perform(world, { at: world.queue.now, type: "partition", cut: [...cut, `${one}>${other}`, `${other}>${one}`] });
   requireStableLeader(
@@ -195,7 +200,7 @@ function shortestVoterLog(world: World, core: readonly SimulatedMachine[]): numb
 /**
  * Picks the outsiders: none in half of the seeds, otherwise as many as leave a quorum of every configuration in use.
  */
-export function drawOutsiders(
+export function pickOutsiders(
   world: World,
   { seed, record }: { seed: string; record: Decision[] | undefined },
 ): Outsiders | undefined {
@@ -205,7 +210,7 @@ export function drawOutsiders(
   const nodes: { node: string; state: OutsiderState }[] = [];
   for (const { id } of prng.shuffle(world.machines)) {
     const others = [...nodes.map(({ node }) => node), id];
-    if (prng.chance(0.7) && canDoWithout(world, others)) nodes.push({ node: id, state: prng.pick(states) });
+    if (prng.chance(0.7) && keepsQuorumWithout(world, others)) nodes.push({ node: id, state: prng.pick(states) });
   }
   if (nodes.length === 0) return undefined;
   const outsiders: Outsiders = { type: "outsiders", nodes };
@@ -215,23 +220,24 @@ export function drawOutsiders(
 
 /** Heals all but the outsiders; returns the links that stay cut. */
 function heal(world: World, outsiders: Outsiders | undefined): string[] {
-  const asked = outsiders?.nodes ?? [];
-  const out = canDoWithout(
+  const requested = outsiders?.nodes ?? [];
+  const faulty = keepsQuorumWithout(
     world,
-    asked.map(({ node }) => node),
+    requested.map(({ node }) => node),
   )
-    ? asked
+    ? requested
     : [];
-  const inState = (state: OutsiderState) => new Set(out.filter((each) => each.state === state).map(({ node }) => node));
+  const inState = (state: OutsiderState) =>
+    new Set(faulty.filter((each) => each.state === state).map(({ node }) => node));
   const [isolated, deaf, mute] = [inState("isolated"), inState("deaf"), inState("mute")];
   const isCut = (from: string, to: string) => isolated.has(from) || isolated.has(to) || mute.has(from) || deaf.has(to);
-  if (out.length > 0) world.coverage.note("liveness with outsiders");
+  if (faulty.length > 0) world.coverage.increment("liveness with outsiders");
   world.journal.emit(() => ({
     type: "annotation",
     at: world.journal.at,
     text: "heal",
     topic: "phase",
-    ...(out.length > 0 && { detail: `without ${out.map(({ node, state }) => `${node} (${state})`).join(", ")}` }),
+    ...(faulty.length > 0 && { detail: `without ${faulty.map(({ node, state }) => `${node} (${state})`).join(", ")}` }),
   }));
   const { nodes } = world.settings;
   const cut = linksWhere(nodes, isCut);
@@ -241,25 +247,25 @@ function heal(world: World, outsiders: Outsiders | undefined): string[] {
   for (const replica of world.machines) {
     replica.heal();
     world.holds.release(replica);
-    const state = out.find(({ node }) => node === replica.id)?.state;
-    replica.excluded = state !== undefined;
+    const state = faulty.find(({ node }) => node === replica.id)?.state;
+    replica.staysFaulty = state !== undefined;
     if (state === "down") replica.crash("any time", { downMs: 0, damage: undefined });
     else replica.start();
   }
   if (world.settings.clients.connections === true) {
-    for (const client of world.clients) client.shortenTimeout(CLIENTS_WAIT * electionMs(world.settings));
+    for (const client of world.clients) client.shortenTimeout(CLIENT_TIMEOUT * electionMs(world.settings));
   }
   return cut;
 }
 
 /** Sends writes until an entry of the current leader's term commits. Returns a predicate for that condition. */
-function probe(world: World): () => boolean {
+function startProbeWrites(world: World): () => boolean {
   const { truth } = world.invariants;
   const unit = electionMs(world.settings);
   const before = truth.committed.length;
   let wrote = false;
   let probes = 0;
-  const ask = () => {
+  const sendProbe = () => {
     const { leader } = world;
     const last = truth.committed[truth.committed.length - 1];
     wrote = truth.committed.length > before && probes > 0 && last?.term === leader?.running?.node.term;
@@ -271,9 +277,9 @@ function probe(world: World): () => boolean {
     ) {
       world.operations++;
     }
-    world.queue.after(unit / 10, ask);
+    world.queue.after(unit / 10, sendProbe);
   };
-  ask();
+  sendProbe();
   return () => wrote;
 }
 
@@ -281,7 +287,7 @@ function probe(world: World): () => boolean {
  * Returns a predicate that holds when every core member has exactly the committed log and has applied it, and no
  * membership change is in progress (M7).
  */
-function converged(world: World, core: readonly SimulatedMachine[]): () => boolean {
+function convergenceCheck(world: World, core: readonly SimulatedMachine[]): () => boolean {
   const { truth } = world.invariants;
   return () => {
     const membership = committedMembership(truth);
@@ -294,7 +300,7 @@ function converged(world: World, core: readonly SimulatedMachine[]): () => boole
   };
 }
 
-function broken(rule: RuleName, detail: string, world: World): never {
+function throwViolation(rule: RuleName, detail: string, world: World): never {
   const states = world.machines.map(({ id, running, retired }) => {
     if (running === undefined) return `${id} ${retired ? "lost" : "down"}`;
     const { role, term, lastIndex } = running.node;

@@ -19,13 +19,13 @@ export function subsetsOf<T>(list: readonly T[]): T[][] {
 }
 
 /** The cache is bounded, because runs with random ids never repeat a query. */
-const ANSWERS_MAX = 10_000;
-const answers = new Map<string, boolean>();
+const CACHE_SIZE_MAX = 10_000;
+const cache = new Map<string, boolean>();
 
 /** Returns whether two configurations have quorums with no node in common, which would allow a split brain. */
 export function haveDisjointQuorums(one: Membership, other: Membership): boolean {
   const key = JSON.stringify([one.voters, one.votersOutgoing, other.voters, other.votersOutgoing]);
-  const known = answers.get(key);
+  const known = cache.get(key);
   if (known !== undefined) return known;
   const allVoters = [...new Set([one, other].flatMap(({ voters, votersOutgoing }) => [...voters, ...votersOutgoing]))];
   const disjoint = subsetsOf(allVoters).some((side) => {
@@ -33,7 +33,7 @@ export function haveDisjointQuorums(one: Membership, other: Membership): boolean
     const rest = new Set(allVoters.filter((id) => !ids.has(id)));
     return isQuorumOf(one, ids) && isQuorumOf(other, rest);
   });
-  if (answers.size >= ANSWERS_MAX) answers.clear();
-  answers.set(key, disjoint);
+  if (cache.size >= CACHE_SIZE_MAX) cache.clear();
+  cache.set(key, disjoint);
   return disjoint;
 }

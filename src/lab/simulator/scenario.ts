@@ -24,7 +24,7 @@ export interface Scenario {
 /** The scenario of a run that was recorded. Throws RangeError when the report holds no decisions. */
 export function scenarioOf({ seed, settings, safetyMs, decisions }: SeedReport): Scenario {
   if (decisions === undefined) throw new RangeError(`the run of seed ${seed} was not recorded`);
-  return { seed, settings: { ...withoutDraws(settings), safetyMs }, liveness: true, decisions };
+  return { seed, settings: { ...withoutRandomSettings(settings), safetyMs }, liveness: true, decisions };
 }
 
 /** Runs a scenario. A violation is in the report, never thrown. */
@@ -102,7 +102,7 @@ export const defaultDatabase: DatabaseSettings = {
 };
 
 /** Resets the settings that only affect random choices. A replay doesn't read them. */
-function withoutDraws(settings: RunSettings): RunSettings {
+function withoutRandomSettings(settings: RunSettings): RunSettings {
   const { network, process, clients, rates, operationsMin } = defaultSettings;
   const { delayMs, bytesPerMs } = settings.network;
   const { gatherMs, syncMs, applyMs, pipelineMax, stateSurvives, snapshotEvery, keepEntries } = settings.process;

@@ -201,7 +201,10 @@ export function electionMs({ raft }: Pick<RunSettings, "raft">): number {
 }
 
 /** The duration of a step without a fault, in virtual ms. */
-export function usualMs({ process, database }: Pick<RunSettings, "process" | "database">, step: TimedStep): number {
+export function defaultDurationMs(
+  { process, database }: Pick<RunSettings, "process" | "database">,
+  step: TimedStep,
+): number {
   switch (step) {
     case "sync":
       return process.syncMs;

@@ -8,13 +8,13 @@ import { AssertionError } from "../../base/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
 import type { Coverage } from "./coverage.ts";
 import type { DatabaseObserver } from "./database/observer.ts";
-import { drawSettings, type SystemName } from "./draw-settings.ts";
+import { generateSettings, type SystemName } from "./draw-settings.ts";
 import { perform } from "./faults/actions.ts";
 import { Chaos } from "./faults/chaos.ts";
-import { DrawnChoices, ReplayedChoices } from "./faults/choices.ts";
+import { RandomChoices, ReplayedChoices } from "./faults/choices.ts";
 import { type Decision, isAction, type Outsiders } from "./faults/decisions.ts";
 import { ModelOracle } from "./invariants/model-oracle.ts";
-import { checkLiveness, drawOutsiders, type Recovery } from "./liveness.ts";
+import { checkLiveness, pickOutsiders, type Recovery } from "./liveness.ts";
 import { electionMs, type RunSettings } from "./settings.ts";
 import type { SystemReport } from "./system-report.ts";
 import { RuleBroken, type RuleViolation } from "./violation.ts";
@@ -59,9 +59,9 @@ const SAFETY_STRETCH = 1.5;
 
 /** Runs one seed. A violation is returned in the report, not thrown. */
 export function simulateSeed(seed: string, options: SimulateOptions = {}): SeedReport {
-  const settings = options.settings ?? drawSettings(seed, options);
+  const settings = options.settings ?? generateSettings(seed, options);
   const record: Decision[] | undefined = options.record === true ? [] : undefined;
-  const safety = options.schedule === undefined ? drawnSafety : replayedSafety;
+  const safety = options.schedule === undefined ? runRandomSafetyPhase : replaySafetyPhase;
   const oracle = settings.database === undefined ? undefined : new ModelOracle(settings);
   return simulate({ seed, settings, record, options, safety }, oracle);
 }
@@ -74,20 +74,20 @@ export function replaySchedule(
   seed: string,
   options: SimulateOptions & Required<Pick<SimulateOptions, "settings" | "schedule">>,
 ): SeedReport {
-  return simulate({ seed, settings: options.settings, record: undefined, options, safety: replayedSafety });
+  return simulate({ seed, settings: options.settings, record: undefined, options, safety: replaySafetyPhase });
 }
 
 function simulate(run: Run, observer?: DatabaseObserver): SeedReport {
   const { seed, settings, record, options } = run;
   const world = createWorld({ ...run, schedule: options.schedule, trace: options.trace, observer });
-  const { violation, safetyMs, recovery } = attempt(world, run);
+  const { violation, safetyMs, recovery } = runAndCatchViolation(world, run);
   return {
     seed,
     ...(violation && { violation }),
     coverage: world.coverage.counts(),
     virtualMs: world.queue.now,
     safetyMs: safetyMs ?? world.queue.now,
-    events: world.queue.happened,
+    events: world.queue.executedCount,
     operations: world.operations,
     answered: world.answered,
     traceHash: world.journal.hash,
@@ -116,7 +116,7 @@ export function createWorld({
   const names = [...settings.nodes, ...Array.from({ length: settings.clients.count }, (_, at) => `c${at + 1}`)];
   const makeChoices = () =>
     schedule === undefined
-      ? new DrawnChoices({ settings, seed, names, record })
+      ? new RandomChoices({ settings, seed, names, record })
       : new ReplayedChoices({ settings, names, schedule });
   return new World({ seed, settings, names, makeChoices, trace, observer });
 }
@@ -138,7 +138,7 @@ interface Outcome {
 }
 
 /** Runs both phases, and records their progress in `outcome`. Throws if a check fails. */
-function live(world: World, run: Run, outcome: Outcome): void {
+function runPhases(world: World, run: Run, outcome: Outcome): void {
   world.start();
   const outsiders = run.safety(world, run);
   outcome.safetyMs = world.queue.now;
@@ -146,10 +146,10 @@ function live(world: World, run: Run, outcome: Outcome): void {
     outcome.recovery = checkLiveness(world, outsiders);
     world.end();
   }
-  world.judgeHistory();
+  world.checkHistory();
 }
 
-function drawnSafety(world: World, { seed, settings, record }: Run): Outsiders | undefined {
+function runRandomSafetyPhase(world: World, { seed, settings, record }: Run): Outsiders | undefined {
   const chaos = new Chaos(world, { seed, record });
   chaos.begin();
   world.run(settings.safetyMs);
@@ -157,10 +157,10 @@ function drawnSafety(world: World, { seed, settings, record }: Run): Outsiders |
   const unit = electionMs(settings);
   while (world.answered < settings.operationsMin && world.queue.now < limit) world.run(unit);
   chaos.end();
-  return drawOutsiders(world, { seed, record });
+  return pickOutsiders(world, { seed, record });
 }
 
-function replayedSafety(world: World, { settings, options }: Run): Outsiders | undefined {
+function replaySafetyPhase(world: World, { settings, options }: Run): Outsiders | undefined {
   const schedule = options.schedule ?? [];
   planActions(world, schedule);
   world.run(options.safetyMs ?? settings.safetyMs);
@@ -174,12 +174,12 @@ export function planActions(world: World, schedule: readonly Decision[]): void {
 }
 
 /** Runs both phases. A violation is recorded in the trace and in the outcome. */
-function attempt(world: World, run: Run): Outcome {
+function runAndCatchViolation(world: World, run: Run): Outcome {
   const outcome: Outcome = {};
   try {
-    live(world, run, outcome);
+    runPhases(world, run, outcome);
   } catch (error) {
-    outcome.violation = noteViolation(world, error);
+    outcome.violation = recordViolation(world, error);
   }
   return outcome;
 }
@@ -188,9 +188,9 @@ function attempt(world: World, run: Run): Outcome {
  * Converts an oracle's error to a violation, and records that in the trace and the hash. Rethrows anything that is not
  * an Error.
  */
-export function noteViolation(world: World, error: unknown): RuleViolation {
+export function recordViolation(world: World, error: unknown): RuleViolation {
   const violation = { ...violationOf(error), at: world.journal.at };
-  world.journal.noteText(violation.rule);
+  world.journal.addTextToHash(violation.rule);
   world.journal.emit(() => ({ type: "violation", ...violation }));
   return violation;
 }

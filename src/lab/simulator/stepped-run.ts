@@ -2,7 +2,7 @@
 import type { TraceEvent } from "../trace/index.ts";
 import type { Decision } from "./faults/decisions.ts";
 import type { Scenario } from "./scenario.ts";
-import { createWorld, noteViolation, planActions } from "./simulate-seed.ts";
+import { createWorld, planActions, recordViolation } from "./simulate-seed.ts";
 import { type GaugeReading, Gauges } from "./tracing/gauges.ts";
 import type { RuleViolation } from "./violation.ts";
 import type { World } from "./world.ts";
@@ -45,7 +45,7 @@ export class SteppedRun {
       do this.#gauges?.read();
       while (this.#world.queue.step(ms));
     } catch (error) {
-      this.#violation = noteViolation(this.#world, error);
+      this.#violation = recordViolation(this.#world, error);
     }
   }
 
@@ -54,7 +54,7 @@ export class SteppedRun {
    * consequences.
    */
   tolerate(error: Error): void {
-    if (!this.#hasTolerated) noteViolation(this.#world, error);
+    if (!this.#hasTolerated) recordViolation(this.#world, error);
     this.#hasTolerated = true;
   }
 }

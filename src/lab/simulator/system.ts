@@ -12,7 +12,7 @@ export interface System {
   /** Nodes whose addition, promotion or removal was requested. Each change may still take effect. */
   readonly changing?: { readonly joining: ReadonlySet<string>; readonly leaving: ReadonlySet<string> };
   /** Creates a machine without starting it. */
-  createMachine(place: MachineIdentity): SimulatedMachine;
+  createMachine(identity: MachineIdentity): SimulatedMachine;
   /** Called after the machines' first start. */
   begin?(): void;
   /** Called when an entry is committed for the first time. */
@@ -51,7 +51,7 @@ export interface StoreContents {
 
 export interface SystemFaults {
   /** The actions, by the name of their rate. */
-  readonly atRates: Readonly<Partial<Record<keyof Rates, () => void>>>;
+  readonly actionsByRate: Readonly<Partial<Record<keyof Rates, () => void>>>;
   /** Sends a request to a leader that was wrongly reported dead, about a change that its successor may have made. */
   readonly askReplaced?: (leader: SimulatedMachine) => void;
   /** Sends a request about a recent lease to a member. */
@@ -61,7 +61,7 @@ export interface SystemFaults {
 /** The means by which a system performs its own random actions. */
 export interface ChaosPorts {
   readonly prng: Prng;
-  readonly do: (untimed: UntimedAction) => void;
+  readonly perform: (untimed: UntimedAction) => void;
   /** Schedules an action. It is skipped if the safety phase has ended by then. */
   readonly after: (ms: number, act: () => void) => void;
   readonly leader: () => SimulatedMachine | undefined;

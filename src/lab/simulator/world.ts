@@ -23,24 +23,24 @@ import type { Choices, EndpointNames } from "./faults/choices.ts";
 import { isBoundary } from "./faults/decisions.ts";
 import { OperationTable } from "./invariants/client-rules.ts";
 import { committedMembership, pendingMemberships } from "./invariants/ground-truth.ts";
-import { committedPrefixIsEqual } from "./invariants/log-rules.ts";
+import { checkCommittedPrefix } from "./invariants/log-rules.ts";
 import { isRaftMessage, RaftInvariants, type RaftInvariantsListener } from "./invariants/raft-invariants.ts";
 import type { NodeInput, ObservedNode, WatchedReplica } from "./invariants/watched-replica.ts";
 import type { Environment, SimulatedMachine } from "./machine/machine.ts";
 import type { CrashDamage } from "./machine/machine-disk.ts";
 import { Bandwidth } from "./network/bandwidth.ts";
 import { Holds } from "./network/holds.ts";
-import { type NetworkObserver, type Sent, SimulatedNetwork } from "./network/network.ts";
+import { type Envelope, type NetworkObserver, SimulatedNetwork } from "./network/network.ts";
 import { belongsTo, isQuorumOf } from "./quorums.ts";
 import type { RunSettings } from "./settings.ts";
 import type { QuiescingWorld, System } from "./system.ts";
 import { Journal } from "./tracing/journal.ts";
 import * as replicaTrace from "./tracing/replica-trace.ts";
-import type { Carried } from "./tracing/trace-events.ts";
+import type { NetworkMessage } from "./tracing/trace-events.ts";
 import * as trace from "./tracing/trace-events.ts";
 
 /** The codes of events in the journal's hash. */
-export const NOTED = {
+export const EVENT_CODES = {
   sent: 1,
   delivered: 2,
   dropped: 3,
@@ -62,7 +62,7 @@ export interface WorldOptions {
 }
 
 export class World
-  implements Environment, RaftInvariantsListener, NetworkObserver<Carried>, ClientPort, QuiescingWorld
+  implements Environment, RaftInvariantsListener, NetworkObserver<NetworkMessage>, ClientPort, QuiescingWorld
 {
   readonly seed: string;
   readonly settings: RunSettings;
@@ -73,7 +73,7 @@ export class World
   readonly operationTable = new OperationTable();
   readonly choices: Choices;
   readonly journal: Journal;
-  readonly network: SimulatedNetwork<Carried>;
+  readonly network: SimulatedNetwork<NetworkMessage>;
   /** Undefined if the bandwidth is unlimited. */
   readonly bandwidth: Bandwidth | undefined;
   readonly invariants: RaftInvariants;
@@ -172,15 +172,15 @@ export class World
   restoreAll(): void {
     this.network.partition([]);
     for (const machine of this.machines) {
-      machine.excluded = false;
+      machine.staysFaulty = false;
       machine.start();
     }
   }
 
   /** Abandons all pending operations, and checks that the clients' history is linearizable. */
-  judgeHistory(): void {
+  checkHistory(): void {
     for (const client of this.clients) client.abandon();
-    this.#history.judge();
+    this.#history.check();
   }
 
   get isTraced(): boolean {
@@ -189,15 +189,15 @@ export class World
 
   // ---- NetworkObserver
 
-  delivered(message: Carried, sent: Sent): void {
+  delivered(message: NetworkMessage, sent: Envelope): void {
     const receiver = this.machines[sent.to];
     if (receiver === undefined) this.#deliver(message, sent);
-    else this.holds.pass(receiver, message.type, () => this.#deliver(message, sent));
+    else this.holds.deliverOrHold(receiver, message.type, () => this.#deliver(message, sent));
   }
 
-  #deliver(message: Carried, sent: Sent): void {
+  #deliver(message: NetworkMessage, sent: Envelope): void {
     const { from, to, id } = sent;
-    this.journal.note(NOTED.delivered, from, to, id);
+    this.journal.note(EVENT_CODES.delivered, from, to, id);
     if (message.type === "ClientResponse") {
       this.#traceDelivery(message, sent);
       this.clients[message.client]?.receive(message, from);
@@ -213,24 +213,25 @@ export class World
     this.#traceDelivery(message, sent);
     if (message.type === "ClientRequest") machine.serve(message);
     else if (this.machines[from] !== undefined)
-      machine.receive(message, { from: this.machines[from], life: sent.life });
+      machine.receive(message, { from: this.machines[from], startCount: sent.startCount });
   }
 
   /** Simulates a refused connection, which tells the client that this attempt had no effect. */
   #refuse({ client, seq, attempt }: ClientRequest, machine: number): void {
-    this.coverage.note("connections refused");
+    this.coverage.increment("connections refused");
     const answer = { type: "refused", leader: undefined } as const;
     const response = { type: "ClientResponse", client, seq, attempt, answer } as const;
     this.queue.after(this.settings.network.delayMs, () => this.clients[client]?.receive(response, machine));
   }
 
-  #traceDelivery(message: Carried, sent: Sent): void {
-    if (this.isTraced) this.journal.emit(() => trace.delivered(this.journal.at, { sent, message, names: this.names }));
+  #traceDelivery(message: NetworkMessage, sent: Envelope): void {
+    if (this.isTraced)
+      this.journal.emit(() => trace.deliverEvent(this.journal.at, { sent, message, names: this.names }));
   }
 
-  dropped(message: Carried, sent: Sent, reason: "loss" | "partition"): void {
-    this.journal.note(NOTED.dropped, sent.from, sent.to, sent.id);
-    if (reason === "partition") this.coverage.note("messages lost in a partition");
+  dropped(message: NetworkMessage, sent: Envelope, reason: "loss" | "partition"): void {
+    this.journal.note(EVENT_CODES.dropped, sent.from, sent.to, sent.id);
+    if (reason === "partition") this.coverage.increment("messages lost in a partition");
     if (this.isTraced)
       this.journal.emit(() => trace.dropped(this.journal.at, { sent, message, names: this.names, reason }));
   }
@@ -248,7 +249,7 @@ export class World
   }
 
   send(request: ClientRequest, target: number): void {
-    if (request.attempt > 1) this.coverage.note("attempts repeated");
+    if (request.attempt > 1) this.coverage.increment("attempts repeated");
     this.#transmit(request, { from: this.machines.length + request.client, to: target });
   }
 
@@ -256,7 +257,7 @@ export class World
     this.#history.invoked(client, pending);
     if (this.isTraced)
       this.journal.emit(() =>
-        trace.invoked(this.journal.at, {
+        trace.invokeEvent(this.journal.at, {
           client: client.name,
           operation: operationId(client, pending),
           request: pending.request,
@@ -265,10 +266,10 @@ export class World
   }
 
   returned(client: SimulatedClient, pending: PendingOperation, outcome: OperationOutcome): void {
-    this.journal.note(NOTED.returned, client.number, pending.seq, outcome.type.length);
+    this.journal.note(EVENT_CODES.returned, client.number, pending.seq, outcome.type.length);
     if (this.isTraced)
       this.journal.emit(() =>
-        trace.returned(this.journal.at, { client: client.name, operation: operationId(client, pending), outcome }),
+        trace.returnEvent(this.journal.at, { client: client.name, operation: operationId(client, pending), outcome }),
       );
     if (outcome.type === "answered") this.answered++;
     this.#history.returned(client, pending, outcome);
@@ -279,8 +280,8 @@ export class World
   sent(machine: SimulatedMachine, message: PeerMessage): void {
     if (isRaftMessage(message)) this.invariants.sent(machine, message);
     this.holds.sent(machine, message.type);
-    const to = this.invariants.truth.numbers.get(message.to);
-    if (to !== undefined) this.#transmit(message, { from: machine.number, to, life: machine.lives });
+    const to = this.invariants.truth.replicaNumbers.get(message.to);
+    if (to !== undefined) this.#transmit(message, { from: machine.number, to, startCount: machine.startCount });
   }
 
   respond({ number }: SimulatedMachine, response: ClientResponse): void {
@@ -288,34 +289,38 @@ export class World
   }
 
   applied({ number }: SimulatedMachine, index: LogIndex, hash: number): void {
-    this.journal.note(NOTED.applied, number, index, hash);
+    this.journal.note(EVENT_CODES.applied, number, index, hash);
   }
 
   crashed(machine: SimulatedMachine, why: string, damage: CrashDamage): void {
     const { lost, kept, torn } = damage;
-    if (isBoundary(why)) this.coverage.note(`crashes ${why}`);
-    else if (why === "any time") this.coverage.note("crashes at any time");
-    else if (why === "sync error") this.coverage.note("syncs failed");
-    if (lost > 0) this.coverage.note("un-synced writes lost", lost);
-    if (kept > 0) this.coverage.note("un-synced writes kept", kept);
-    if (torn > 0) this.coverage.note("un-synced writes torn", torn);
-    if (lost + kept + torn > 0) this.coverage.note("crashes while writing");
+    if (isBoundary(why)) this.coverage.increment(`crashes ${why}`);
+    else if (why === "any time") this.coverage.increment("crashes at any time");
+    else if (why === "sync error") this.coverage.increment("syncs failed");
+    if (lost > 0) this.coverage.increment("un-synced writes lost", lost);
+    if (kept > 0) this.coverage.increment("un-synced writes kept", kept);
+    if (torn > 0) this.coverage.increment("un-synced writes torn", torn);
+    if (lost + kept + torn > 0) this.coverage.increment("crashes while writing");
     if (this.settings.clients.connections === true)
       for (const client of this.clients) client.disconnect(machine.number);
-    this.journal.note(NOTED.crashed, machine.number, why.length, 0);
-    if (this.isTraced) this.journal.emitAll(replicaTrace.crashed(this.journal.at, { replica: machine, why, damage }));
+    this.journal.note(EVENT_CODES.crashed, machine.number, why.length, 0);
+    if (this.isTraced)
+      this.journal.emitAll(replicaTrace.crashEvents(this.journal.at, { replica: machine, why, damage }));
   }
 
   traceObservation({ id: replica }: SimulatedMachine, what: () => string): void {
     this.journal.emit(() => ({ type: "annotation", at: this.journal.at, text: what(), topic: "client", replica }));
   }
 
-  #transmit(message: Carried, { from, to, life = 1 }: { from: number; to: number; life?: number }): void {
-    const sent: Sent = { from, to, life, id: this.network.newId() };
-    this.journal.note(NOTED.sent, from, to, message.type.length);
-    if (this.isTraced) this.journal.emit(() => trace.sent(this.journal.at, { sent, message, names: this.names }));
-    const isOfClient = message.type === "ClientRequest" || message.type === "ClientResponse";
-    if (this.bandwidth === undefined || isOfClient) this.network.send(message, sent);
+  #transmit(
+    message: NetworkMessage,
+    { from, to, startCount = 1 }: { from: number; to: number; startCount?: number },
+  ): void {
+    const sent: Envelope = { from, to, startCount, id: this.network.newId() };
+    this.journal.note(EVENT_CODES.sent, from, to, message.type.length);
+    if (this.isTraced) this.journal.emit(() => trace.sendEvent(this.journal.at, { sent, message, names: this.names }));
+    const isClientMessage = message.type === "ClientRequest" || message.type === "ClientResponse";
+    if (this.bandwidth === undefined || isClientMessage) this.network.send(message, sent);
     else this.bandwidth.send(message, () => this.network.send(message, sent));
   }
 
@@ -331,33 +336,33 @@ export class World
     for (const machine of this.machines) {
       if (machine.stalledMs("sync") === 0 || machine.durable.log.lastIndex >= entry.index) continue;
       const role = machine.running?.node.role === "leader" ? "leader" : "follower";
-      this.coverage.note(`commits ahead of a ${role}'s stalled disk`);
+      this.coverage.increment(`commits ahead of a ${role}'s stalled disk`);
     }
   }
 
-  sweepIsDue(): void {
-    for (const machine of this.machines) committedPrefixIsEqual(this.invariants.truth, machine);
+  runPeriodicChecks(): void {
+    for (const machine of this.machines) checkCommittedPrefix(this.invariants.truth, machine);
     this.system.sweep();
   }
 
   started(replica: WatchedReplica): void {
-    this.journal.note(NOTED.started, replica.number, 0, 0);
-    if (this.isTraced) this.journal.emitAll(replicaTrace.started(this.journal.at, replica, this.system));
+    this.journal.note(EVENT_CODES.started, replica.number, 0, 0);
+    if (this.isTraced) this.journal.emitAll(replicaTrace.startEvents(this.journal.at, replica, this.system));
   }
 
-  observed(replica: WatchedReplica, running: ObservedNode, input: NodeInput): void {
+  onInput(replica: WatchedReplica, running: ObservedNode, input: NodeInput): void {
     const { node } = running;
-    if (this.isTraced) this.journal.emitAll(replicaTrace.observed(this.journal.at, { replica, running, input }));
-    if (isChanged(running)) this.journal.note(NOTED.changed, replica.number, node.term, node.commitIndex);
+    if (this.isTraced) this.journal.emitAll(replicaTrace.inputEvents(this.journal.at, { replica, running, input }));
+    if (isChanged(running)) this.journal.note(EVENT_CODES.changed, replica.number, node.term, node.commitIndex);
   }
 
-  handedOut(replica: WatchedReplica, running: ObservedNode, ready: Ready): void {
+  onReady(replica: WatchedReplica, running: ObservedNode, ready: Ready): void {
     if (!this.isTraced) return;
-    this.journal.emitAll(replicaTrace.handedOut(this.journal.at, { replica, running, ready }, this.system));
+    this.journal.emitAll(replicaTrace.readyEvents(this.journal.at, { replica, running, ready }, this.system));
   }
 
   persisted(replica: WatchedReplica, batches: readonly Batch[]): void {
-    if (this.isTraced) this.journal.emit(() => replicaTrace.persisted(this.journal.at, { replica, batches }));
+    if (this.isTraced) this.journal.emit(() => replicaTrace.persistEvent(this.journal.at, { replica, batches }));
   }
 
   compacted(replica: WatchedReplica, { lastIncludedIndex: to, lastIncludedTerm: term }: Snapshot): void {
@@ -378,20 +383,20 @@ function configurationsInUse({ machines, invariants }: World): Membership[] {
 }
 
 /** Whether the cluster keeps a quorum without these machines, whatever becomes of the pending membership changes. */
-export function canDoWithout(world: World, gone: readonly string[]): boolean {
+export function keepsQuorumWithout(world: World, gone: readonly string[]): boolean {
   const { changing } = world.system;
-  const isThere = ({ id, retired }: SimulatedMachine) =>
+  const isAvailable = ({ id, retired }: SimulatedMachine) =>
     !retired && !gone.includes(id) && changing?.leaving.has(id) !== true;
-  const there = new Set(world.machines.filter(isThere).map(({ id }) => id));
+  const available = new Set(world.machines.filter(isAvailable).map(({ id }) => id));
   const joining = gone.filter((id) => changing?.joining.has(id) === true);
   return configurationsInUse(world).every((membership) => {
-    const awaited = changing === undefined ? [] : membership.learners.filter((id) => !there.has(id));
-    const voters = [...new Set([...membership.voters, ...awaited, ...joining])];
-    return isQuorumOf({ ...membership, voters }, there);
+    const missingLearners = changing === undefined ? [] : membership.learners.filter((id) => !available.has(id));
+    const voters = [...new Set([...membership.voters, ...missingLearners, ...joining])];
+    return isQuorumOf({ ...membership, voters }, available);
   });
 }
 
-function isChanged({ node, seen }: ObservedNode): boolean {
+function isChanged({ node, lastState: seen }: ObservedNode): boolean {
   return (
     node.role !== seen.role ||
     node.term !== seen.term ||

@@ -24,7 +24,7 @@ interface FieldType {
 
 const STRING: FieldType = { holds: (value) => typeof value === "string", words: "a string" };
 const NUMBER: FieldType = { holds: (value) => typeof value === "number" && Number.isFinite(value), words: "a number" };
-const WHOLE: FieldType = {
+const UNSIGNED_INTEGER: FieldType = {
   holds: (value) => typeof value === "number" && Number.isSafeInteger(value) && value >= 0,
   words: "a whole number, 0 or more",
 };
@@ -37,7 +37,13 @@ const STRINGS = listOf(STRING, "a list of strings");
 const ANY: FieldType = { holds: () => true, words: "any JSON" };
 
 const ENTRY = recordOf(
-  { index: WHOLE, term: WHOLE, kind: optional(STRING), text: optional(STRING), key: optional(STRING) },
+  {
+    index: UNSIGNED_INTEGER,
+    term: UNSIGNED_INTEGER,
+    kind: optional(STRING),
+    text: optional(STRING),
+    key: optional(STRING),
+  },
   "an entry with whole numbers index and term",
 );
 const LOG_CHANGE: FieldType = {
@@ -51,33 +57,34 @@ const MEMBERSHIP = recordOf(
   "an object with a list of voters",
 );
 const PROGRESS: FieldType = {
-  holds: (value) => value === null || valuesAre(value, recordOf({ match: WHOLE, next: WHOLE }, "")),
+  holds: (value) =>
+    value === null || valuesAre(value, recordOf({ match: UNSIGNED_INTEGER, next: UNSIGNED_INTEGER }, "")),
   words: "an object of {match, next} by follower, or null",
 };
 const EXTRA: FieldType = { holds: isFields, words: "an object" };
 
-const MESSAGE = { id: WHOLE, from: STRING, to: STRING, message: STRING };
+const MESSAGE = { id: UNSIGNED_INTEGER, from: STRING, to: STRING, message: STRING };
 const REPLICA = { replica: STRING };
 const STATE = {
   role: optional(oneOf("leader", "follower", "candidate", "pre-candidate", "learner", "paused", "dead")),
   leader: optional(NODE_OR_NULL),
-  term: optional(WHOLE),
+  term: optional(UNSIGNED_INTEGER),
   votedFor: optional(NODE_OR_NULL),
-  commitIndex: optional(WHOLE),
-  lastApplied: optional(WHOLE),
-  lastIndex: optional(WHOLE),
+  commitIndex: optional(UNSIGNED_INTEGER),
+  lastApplied: optional(UNSIGNED_INTEGER),
+  lastIndex: optional(UNSIGNED_INTEGER),
   membership: optional(MEMBERSHIP),
   progress: optional(PROGRESS),
   extra: optional(EXTRA),
 };
 const DISK = {
-  term: optional(WHOLE),
+  term: optional(UNSIGNED_INTEGER),
   votedFor: optional(NODE_OR_NULL),
-  lastIndex: optional(WHOLE),
-  snapshotIndex: optional(WHOLE),
+  lastIndex: optional(UNSIGNED_INTEGER),
+  snapshotIndex: optional(UNSIGNED_INTEGER),
 };
 const LOG_VIEW = recordOf(
-  { snapshotIndex: WHOLE, snapshotTerm: WHOLE, entries: listOf(ENTRY, "entries") },
+  { snapshotIndex: UNSIGNED_INTEGER, snapshotTerm: UNSIGNED_INTEGER, entries: listOf(ENTRY, "entries") },
   "an object with snapshotIndex, snapshotTerm and entries",
 );
 const REPLICA_VIEW = recordOf(
@@ -100,7 +107,7 @@ type FieldTypes = Readonly<Record<string, FieldType & { readonly isOptional?: bo
 const FIELD_TYPES: { readonly [Type in TraceEventType | OtherLineType]: FieldTypes } = {
   run: {
     format: STRING,
-    version: WHOLE,
+    version: UNSIGNED_INTEGER,
     name: STRING,
     seed: STRING,
     replicas: STRINGS,
@@ -113,18 +120,18 @@ const FIELD_TYPES: { readonly [Type in TraceEventType | OtherLineType]: FieldTyp
   },
   send: {
     ...MESSAGE,
-    bytes: optional(WHOLE),
-    term: optional(WHOLE),
+    bytes: optional(UNSIGNED_INTEGER),
+    term: optional(UNSIGNED_INTEGER),
     heartbeat: optional(BOOLEAN),
     summary: optional(STRING),
-    operation: optional(WHOLE),
+    operation: optional(UNSIGNED_INTEGER),
     body: optional(ANY),
   },
   deliver: MESSAGE,
   drop: { ...MESSAGE, reason: STRING, detail: optional(STRING) },
-  "client-invoke": { operation: WHOLE, client: STRING, name: STRING, key: STRING, value: optional(ANY) },
+  "client-invoke": { operation: UNSIGNED_INTEGER, client: STRING, name: STRING, key: STRING, value: optional(ANY) },
   "client-return": {
-    operation: WHOLE,
+    operation: UNSIGNED_INTEGER,
     client: STRING,
     outcome: oneOf("ok", "fail", "unknown"),
     value: optional(ANY),
@@ -156,7 +163,10 @@ const FIELD_TYPES: { readonly [Type in TraceEventType | OtherLineType]: FieldTyp
     detail: optional(STRING),
     topic: optional(STRING),
     lateness: optional(
-      recordOf({ totalMs: WHOLE, longestMs: WHOLE }, "an object with whole numbers totalMs and longestMs"),
+      recordOf(
+        { totalMs: UNSIGNED_INTEGER, longestMs: UNSIGNED_INTEGER },
+        "an object with whole numbers totalMs and longestMs",
+      ),
     ),
     step: optional(
       recordOf(
@@ -178,8 +188,8 @@ const FIELD_TYPES: { readonly [Type in TraceEventType | OtherLineType]: FieldTyp
     detail: STRING,
     replica: optional(STRING),
     oracle: optional(STRING),
-    operations: optional(listOf(WHOLE, "a list of whole numbers")),
-    messages: optional(listOf(WHOLE, "a list of whole numbers")),
+    operations: optional(listOf(UNSIGNED_INTEGER, "a list of whole numbers")),
+    messages: optional(listOf(UNSIGNED_INTEGER, "a list of whole numbers")),
   },
   probe: {
     key: STRING,
@@ -201,7 +211,7 @@ const FIELD_TYPES: { readonly [Type in TraceEventType | OtherLineType]: FieldTyp
     endedAt: optional(NUMBER),
   },
   keyframe: {
-    events: WHOLE,
+    events: UNSIGNED_INTEGER,
     replicas: { holds: (value) => valuesAre(value, REPLICA_VIEW), words: "an object of replicas' states" },
     partition: optional(recordOf({ groups: GROUPS, oneWay: optional(CUTS) }, "an object with groups")),
     underway: listOf(
@@ -209,14 +219,14 @@ const FIELD_TYPES: { readonly [Type in TraceEventType | OtherLineType]: FieldTyp
       "a list of messages with id, from, to, message, sentAt",
     ),
     operations: listOf(
-      recordOf({ operation: WHOLE, client: STRING, name: STRING, key: STRING, invokedAt: NUMBER }, ""),
+      recordOf({ operation: UNSIGNED_INTEGER, client: STRING, name: STRING, key: STRING, invokedAt: NUMBER }, ""),
       "a list of operations with operation, client, name, key, invokedAt",
     ),
   },
   index: {
-    events: WHOLE,
+    events: UNSIGNED_INTEGER,
     keyframes: listOf(
-      recordOf({ at: NUMBER, events: WHOLE, offset: WHOLE }, ""),
+      recordOf({ at: NUMBER, events: UNSIGNED_INTEGER, offset: UNSIGNED_INTEGER }, ""),
       "a list of positions with at, events and offset",
     ),
   },
@@ -244,21 +254,21 @@ function optional(type: FieldType): FieldType & { readonly isOptional: true } {
   return { ...type, isOptional: true };
 }
 
-function oneOf(...words: readonly string[]): FieldType {
-  const allowed = new Set<unknown>(words);
-  return { holds: (value) => allowed.has(value), words: `one of ${words.join(", ")}` };
+function oneOf(...values: readonly string[]): FieldType {
+  const allowed = new Set<unknown>(values);
+  return { holds: (value) => allowed.has(value), words: `one of ${values.join(", ")}` };
 }
 
-function listOf({ holds }: FieldType, words: string): FieldType {
-  return { holds: (value) => Array.isArray(value) && value.every(holds), words };
+function listOf({ holds }: FieldType, description: string): FieldType {
+  return { holds: (value) => Array.isArray(value) && value.every(holds), words: description };
 }
 
-function recordOf(fields: FieldTypes, words: string): FieldType {
+function recordOf(fields: FieldTypes, description: string): FieldType {
   const rules = Object.entries(fields);
-  const holds = (value: unknown): boolean =>
+  const isValid = (value: unknown): boolean =>
     isFields(value) &&
     rules.every(([name, type]) => (value[name] === undefined ? type.isOptional === true : type.holds(value[name])));
-  return { holds, words };
+  return { holds: isValid, words: description };
 }
 
 function valuesAre(value: unknown, { holds }: FieldType): boolean {
@@ -270,9 +280,9 @@ function isLogChange(change: LineFields): boolean {
     case "append":
       return Array.isArray(change["entries"]) && change["entries"].every(ENTRY.holds);
     case "truncate":
-      return WHOLE.holds(change["from"]);
+      return UNSIGNED_INTEGER.holds(change["from"]);
     case "compact":
-      return WHOLE.holds(change["to"]) && WHOLE.holds(change["term"]);
+      return UNSIGNED_INTEGER.holds(change["to"]) && UNSIGNED_INTEGER.holds(change["term"]);
     default:
       return false;
   }

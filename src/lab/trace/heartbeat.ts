@@ -12,15 +12,15 @@ const ANSWER = /(?:response|reply|result|ack|resp)$/i;
  */
 export class Heartbeats {
   /** The links, as "from/to", whose last request was a heartbeat. */
-  readonly #quietLinks = new Set<string>();
+  readonly #heartbeatLinks = new Set<string>();
 
   /** Whether the run's next message is a heartbeat, or the response to one. */
   isQuiet(send: SendEvent): boolean {
     const { from, to, message, heartbeat } = send;
-    if (ANSWER.test(message)) return heartbeat ?? this.#quietLinks.has(`${to}/${from}`);
+    if (ANSWER.test(message)) return heartbeat ?? this.#heartbeatLinks.has(`${to}/${from}`);
     const isQuiet = heartbeat ?? isHeartbeat(send);
-    if (isQuiet) this.#quietLinks.add(`${from}/${to}`);
-    else this.#quietLinks.delete(`${from}/${to}`);
+    if (isQuiet) this.#heartbeatLinks.add(`${from}/${to}`);
+    else this.#heartbeatLinks.delete(`${from}/${to}`);
     return isQuiet;
   }
 }

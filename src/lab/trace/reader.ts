@@ -50,12 +50,12 @@ function parseFields(
   const line: unknown = value;
   if (type === "keyframe") return { kind: "keyframe", keyframe: line as Keyframe };
   if (type === "index") return { kind: "index", index: line as TraceIndex };
-  const refused = type === "run" ? refuseForeignTrace(value) : undefined;
-  if (refused !== undefined) return { kind: "error", reason: refused };
+  const problem = type === "run" ? validateRunLine(value) : undefined;
+  if (problem !== undefined) return { kind: "error", reason: problem };
   return { kind: "event", event: line as TraceEvent };
 }
 
-function refuseForeignTrace(run: LineFields): string | undefined {
+function validateRunLine(run: LineFields): string | undefined {
   const { format, version, at } = run;
   if (format !== TRACE_FORMAT) return `format is ${JSON.stringify(format)}, expected "${TRACE_FORMAT}"`;
   if (at !== 0) return `field "at" of the run line is ${String(at)}: a run begins at 0`;

@@ -13,7 +13,7 @@ export type ReplicaLine =
   | { readonly kind: "event"; readonly event: TraceEvent }
   | { readonly kind: "error"; readonly reason: string };
 
-const BEGINNING = /^\s*\{\s*"keelson"\s*:/;
+const LINE_PREFIX = /^\s*\{\s*"keelson"\s*:/;
 
 /**
  * Parses a line that a replica printed; the caller supplies the replica and the time. Undefined for ordinary output.
@@ -23,7 +23,7 @@ export function parseReplicaLine(
   text: string,
   { replica, at }: { readonly replica: string; readonly at: number },
 ): ReplicaLine | undefined {
-  if (!BEGINNING.test(text)) return undefined;
+  if (!LINE_PREFIX.test(text)) return undefined;
   let printed: unknown;
   try {
     printed = parseJsonInput(text);
@@ -39,12 +39,12 @@ export function parseReplicaLine(
     };
   }
   const parsed = parseTraceLine(JSON.stringify({ ...fields, type, at, replica }));
-  if (parsed.kind === "event") return { kind: "event", event: inOrder(parsed.event) };
+  if (parsed.kind === "event") return { kind: "event", event: withTypeAndTimeFirst(parsed.event) };
   return { kind: "error", reason: parsed.kind === "error" ? parsed.reason : "not a trace event" };
 }
 
 /** Moves the type and the time to the front of the event, for readability. */
-function inOrder<Event extends TraceEvent>(event: Event): Event {
+function withTypeAndTimeFirst<Event extends TraceEvent>(event: Event): Event {
   const { type, at, ...rest } = event;
   return { type, at, ...rest } as Event;
 }

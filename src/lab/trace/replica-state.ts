@@ -4,7 +4,7 @@ import { LogState } from "./log-state.ts";
 import type { DiskFields, PersistEvent, StateEvent, StateFields, TimerEvent, TraceRole } from "./replica-events.ts";
 
 /** The fields that a state event replaces. `progress` and `extra` have their own rules. */
-const REPLACED = [
+const REPLACED_FIELDS = [
   "role",
   "leader",
   "term",
@@ -18,7 +18,7 @@ const REPLACED = [
 /** The fields that survive a restart. */
 const KEPT_BY_RESTART = ["term", "votedFor", "lastIndex", "membership"] as const;
 
-type KnownFields = { -readonly [Name in (typeof REPLACED)[number]]?: NonNullable<StateFields[Name]> | null };
+type KnownFields = { -readonly [Name in (typeof REPLACED_FIELDS)[number]]?: NonNullable<StateFields[Name]> | null };
 
 /** Follows one replica. */
 export class ReplicaState {
@@ -147,6 +147,6 @@ export class ReplicaState {
 
   #replace(changes: StateFields): void {
     const fields: Record<string, unknown> = this.#fields;
-    for (const name of REPLACED) if (changes[name] !== undefined) fields[name] = changes[name];
+    for (const name of REPLACED_FIELDS) if (changes[name] !== undefined) fields[name] = changes[name];
   }
 }

@@ -9,14 +9,14 @@ import type { TraceNodeId } from "./values.ts";
 export class RunState {
   readonly #replicas = new Map<TraceNodeId, ReplicaState>();
   #partition: PartitionView | undefined;
-  readonly #underway = new Map<number, MessageView>();
+  readonly #inFlight = new Map<number, MessageView>();
   readonly #operations = new Map<number, OperationView>();
 
   constructor(view?: RunView) {
     if (view === undefined) return;
     for (const [id, replica] of Object.entries(view.replicas)) this.#replicas.set(id, new ReplicaState(replica));
     this.#partition = view.partition;
-    for (const message of view.underway) this.#underway.set(message.id, message);
+    for (const message of view.underway) this.#inFlight.set(message.id, message);
     for (const operation of view.operations) this.#operations.set(operation.operation, operation);
   }
 
@@ -49,13 +49,13 @@ export class RunState {
   apply(event: TraceEvent): void {
     switch (event.type) {
       case "run":
-        for (const id of event.replicas) this.#known(id);
+        for (const id of event.replicas) this.#getOrCreateReplica(id);
         return;
       case "send":
         return this.#send(event);
       case "deliver":
       case "drop":
-        this.#underway.delete(event.id);
+        this.#inFlight.delete(event.id);
         return;
       case "client-invoke":
         return this.#invoke(event);
@@ -63,7 +63,7 @@ export class RunState {
         this.#operations.delete(event.operation);
         return;
       case "partition":
-        return this.#cut(event);
+        return this.#setPartition(event);
       case "heal":
         this.#partition = undefined;
         return;
@@ -75,7 +75,7 @@ export class RunState {
       case "clock":
         return;
       default:
-        return this.#live(event);
+        return this.#applyReplicaEvent(event);
     }
   }
 
@@ -84,13 +84,13 @@ export class RunState {
     return {
       replicas: Object.fromEntries([...this.#replicas].map(([id, replica]) => [id, replica.view()])),
       ...(this.#partition && { partition: this.#partition }),
-      underway: [...this.#underway.values()],
+      underway: [...this.#inFlight.values()],
       operations: [...this.#operations.values()],
     };
   }
 
-  #live(event: Extract<TraceEvent, { type: "state" | "timer" | "persist" | LifeType }>): void {
-    const replica = this.#known(event.replica);
+  #applyReplicaEvent(event: Extract<TraceEvent, { type: "state" | "timer" | "persist" | LifecycleEventType }>): void {
+    const replica = this.#getOrCreateReplica(event.replica);
     switch (event.type) {
       case "state":
         return replica.update(event);
@@ -111,7 +111,7 @@ export class RunState {
 
   #send({ id, from, to, message, at, heartbeat }: Extract<TraceEvent, { type: "send" }>): void {
     const view = { id, from, to, message, sentAt: at };
-    this.#underway.set(id, heartbeat === true ? { ...view, heartbeat } : view);
+    this.#inFlight.set(id, heartbeat === true ? { ...view, heartbeat } : view);
   }
 
   #invoke({ operation, client, name, key, value, at }: Extract<TraceEvent, { type: "client-invoke" }>): void {
@@ -119,11 +119,11 @@ export class RunState {
     this.#operations.set(operation, value === undefined ? view : { ...view, value });
   }
 
-  #cut({ groups, oneWay }: Extract<TraceEvent, { type: "partition" }>): void {
+  #setPartition({ groups, oneWay }: Extract<TraceEvent, { type: "partition" }>): void {
     this.#partition = oneWay === undefined ? { groups } : { groups, oneWay };
   }
 
-  #known(id: TraceNodeId): ReplicaState {
+  #getOrCreateReplica(id: TraceNodeId): ReplicaState {
     const known = this.#replicas.get(id);
     if (known !== undefined) return known;
     const replica = new ReplicaState();
@@ -135,4 +135,4 @@ export class RunState {
 /** The read-only view of a replica. */
 export type VisibleReplica = Pick<ReplicaState, "role" | "term" | "leader" | "commitIndex" | "log" | "durableIndex">;
 
-type LifeType = "kill" | "crash" | "restart" | "pause" | "resume";
+type LifecycleEventType = "kill" | "crash" | "restart" | "pause" | "resume";

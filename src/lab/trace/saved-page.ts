@@ -33,13 +33,13 @@ export function savedPage({ name, kind, content, script }: SavedPage): string {
     <script type="application/octet-stream" id="${SAVED_CONTENT_ID}" data-kind="${kind}" data-name="${title}">${content}</script>
   </head>
   <body>
-    <script>${withoutTags(script)}</script>
+    <script>${escapeScript(script)}</script>
   </body>
 </html>
 `;
 }
 
 /** These sequences occur only in the script's string literals, where an added backslash is harmless. */
-function withoutTags(script: string): string {
+function escapeScript(script: string): string {
   return script.replaceAll(/<(?=\/script|!--)/gi, "<\\");
 }

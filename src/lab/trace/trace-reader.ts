@@ -15,7 +15,7 @@ export type TraceReadResult =
 /** The state of a reader between two lines. */
 export class TraceReader {
   #line = 0;
-  #number = 0;
+  #eventCount = 0;
   #at = 0;
   #run: RunEvent | undefined;
 
@@ -31,13 +31,13 @@ export class TraceReader {
 
   /** The number of events read so far. */
   get eventCount(): number {
-    return this.#number;
+    return this.#eventCount;
   }
 
   /** Continues at a keyframe, whose line is the next one to be read. */
   seek({ at, events }: { readonly at: number; readonly events: number }): void {
     this.#at = at;
-    this.#number = events;
+    this.#eventCount = events;
   }
 
   /** Reads the next line. Never throws; the reason of an error does not name file and line. */
@@ -54,23 +54,23 @@ export class TraceReader {
       case "index":
         return this.#advance(parsed.index.at) ?? parsed;
       case "event":
-        return this.#event(parsed.event);
+        return this.#readEvent(parsed.event);
     }
   }
 
-  #event(event: TraceEvent): TraceReadResult {
+  #readEvent(event: TraceEvent): TraceReadResult {
     if (event.type === "run") {
       if (this.#run !== undefined) return { kind: "error", reason: "a second run line: a trace holds one run" };
       this.#run = event;
     }
-    const wrong = this.#advance(event.at);
-    if (wrong !== undefined) return wrong;
-    this.#number += 1;
-    return { kind: "event", event, number: this.#number };
+    const error = this.#advance(event.at);
+    if (error !== undefined) return error;
+    this.#eventCount += 1;
+    return { kind: "event", event, number: this.#eventCount };
   }
 
   #skipEvent(): TraceReadResult {
-    this.#number += 1;
+    this.#eventCount += 1;
     return { kind: "skip" };
   }
 

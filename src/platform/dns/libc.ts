@@ -8,14 +8,14 @@ export class LibcLookups {
   readonly #pending = new Map<string, Promise<LookupResult>>();
 
   addressesOf(name: string): Promise<LookupResult> {
-    return this.#shared(name, async () => (await lookup(name, { all: true })).map(({ address }) => address));
+    return this.#deduplicate(name, async () => (await lookup(name, { all: true })).map(({ address }) => address));
   }
 
   namesOf(address: string): Promise<LookupResult> {
-    return this.#shared(address, async () => [(await lookupService(address, 0)).hostname]);
+    return this.#deduplicate(address, async () => [(await lookupService(address, 0)).hostname]);
   }
 
-  #shared(subject: string, find: () => Promise<readonly string[]>): Promise<LookupResult> {
+  #deduplicate(subject: string, find: () => Promise<readonly string[]>): Promise<LookupResult> {
     const result =
       this.#pending.get(subject) ??
       find()

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { LookupProblem } from "./lookup-error.ts";
 
 /** The default timeout of resolv.conf(5). */
-const ONCE = { timeout: 5000, tries: 1 };
+const SINGLE_ATTEMPT = { timeout: 5000, tries: 1 };
 const RETRIES_AFTER_MS = 500;
 const RETRIES = { timeout: 500, maxTimeout: 1000, tries: 5 };
 /**
@@ -39,7 +39,7 @@ type NextResolver = () => Resolver | undefined;
  * a different host.
  */
 export function queryAddresses(names: readonly string[], options: QueryOptions): Promise<LookupResult> {
-  return hedged(options, async (nextResolver) => {
+  return runHedged(options, async (nextResolver) => {
     let problem: LookupProblem = "not-found";
     for (const name of names) {
       const resolver = nextResolver();
@@ -52,11 +52,14 @@ export function queryAddresses(names: readonly string[], options: QueryOptions):
 }
 
 export function queryNames(address: string, options: QueryOptions): Promise<LookupResult> {
-  return hedged(options, async (nextResolver) => (await nextResolver()?.reverse(address).catch(problemOf)) ?? "silent");
+  return runHedged(
+    options,
+    async (nextResolver) => (await nextResolver()?.reverse(address).catch(classifyDnsError)) ?? "silent",
+  );
 }
 
 /** Runs a lookup once with a long timeout, and hedges it with retries. The first response wins. */
-async function hedged(
+async function runHedged(
   { servers, signal }: QueryOptions,
   lookUp: (nextResolver: NextResolver) => Promise<LookupResult>,
 ): Promise<LookupResult> {
@@ -67,7 +70,7 @@ async function hedged(
     for (const resolver of resolvers) resolver.cancel();
   };
   // A new resolver reads resolv.conf again, and has no cached answers.
-  const create = (timeouts: typeof ONCE): Resolver | undefined => {
+  const create = (timeouts: typeof SINGLE_ATTEMPT): Resolver | undefined => {
     if (ended.signal.aborted || signal?.aborted === true) return undefined;
     const resolver = new Resolver(timeouts);
     if (servers !== undefined) resolver.setServers(servers);
@@ -76,8 +79,8 @@ async function hedged(
   };
   signal?.addEventListener("abort", end);
   // One resolver for each name: c-ares shortens its timeout after a few quick responses.
-  const once = lookUp(() => create(ONCE));
-  const retried = sleep(RETRIES_AFTER_MS, undefined, { signal: ended.signal }).then(
+  const firstLookup = lookUp(() => create(SINGLE_ATTEMPT));
+  const retryLookup = sleep(RETRIES_AFTER_MS, undefined, { signal: ended.signal }).then(
     () => {
       // One resolver for all names: it remembers a silent server.
       const resolver = create(RETRIES);
@@ -87,8 +90,8 @@ async function hedged(
   );
   try {
     return await Promise.race([
-      once.then((result) => (result === "silent" ? retried : result)),
-      retried.then((result) => (result === "silent" ? once : result)),
+      firstLookup.then((result) => (result === "silent" ? retryLookup : result)),
+      retryLookup.then((result) => (result === "silent" ? firstLookup : result)),
     ]);
   } finally {
     signal?.removeEventListener("abort", end);
@@ -98,20 +101,22 @@ async function hedged(
 
 async function queryBothFamilies(resolver: Resolver, name: string): Promise<LookupResult> {
   const timers: NodeJS.Timeout[] = [];
-  const limitOther = (ms: number): void => void timers.push(setTimeout(() => resolver.cancel(), ms));
+  const cancelOtherFamilyAfter = (ms: number): void => void timers.push(setTimeout(() => resolver.cancel(), ms));
   let isMissing = false;
   const ipv4 = resolver.resolve4(name).then(resultOf, (error: NodeJS.ErrnoException) => {
     isMissing = error.code === "ENOTFOUND"; // the name does not exist in any address family
-    return problemOf(error);
+    return classifyDnsError(error);
   });
-  const ipv6 = resolver.resolve6(name).then(resultOf, problemOf);
-  void ipv4.then((four) => limitOther(isMissing || isFound(four) ? RESOLUTION_DELAY_MS : NEEDED_FAMILY_DELAY_MS));
-  void ipv6.then((six) => isFound(six) && limitOther(NEEDED_FAMILY_DELAY_MS));
-  const [four, six] = await Promise.all([ipv4, ipv6]);
+  const ipv6 = resolver.resolve6(name).then(resultOf, classifyDnsError);
+  void ipv4.then((ipv4Result) =>
+    cancelOtherFamilyAfter(isMissing || isFound(ipv4Result) ? RESOLUTION_DELAY_MS : NEEDED_FAMILY_DELAY_MS),
+  );
+  void ipv6.then((ipv6Result) => isFound(ipv6Result) && cancelOtherFamilyAfter(NEEDED_FAMILY_DELAY_MS));
+  const [ipv4Result, ipv6Result] = await Promise.all([ipv4, ipv6]);
   for (const timer of timers) clearTimeout(timer);
-  const addresses = [four, six].filter(isFound).flat();
+  const addresses = [ipv4Result, ipv6Result].filter(isFound).flat();
   if (addresses.length > 0) return addresses;
-  return four === "not-found" && !isMissing && six !== "not-found" ? "failed" : four;
+  return ipv4Result === "not-found" && !isMissing && ipv6Result !== "not-found" ? "failed" : ipv4Result;
 }
 
 function isFound(result: LookupResult): result is readonly string[] {
@@ -123,7 +128,7 @@ function resultOf(addresses: readonly string[]): LookupResult {
   return addresses.length === 0 ? "not-found" : addresses;
 }
 
-function problemOf({ code }: NodeJS.ErrnoException): LookupProblem {
+function classifyDnsError({ code }: NodeJS.ErrnoException): LookupProblem {
   if (NOT_FOUND.includes(code)) return "not-found";
   return code === "ETIMEOUT" || code === "ECANCELLED" ? "silent" : "failed";
 }

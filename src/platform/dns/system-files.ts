@@ -33,7 +33,7 @@ export interface HostsEntry {
 }
 
 export function parseHosts(text: string): readonly HostsEntry[] {
-  return linesOf(text.toLowerCase())
+  return wordsByLine(text.toLowerCase())
     .filter(([address = ""]) => isIP(address) !== 0)
     .map(([address = "", ...names]) => ({ address, names: names.map(withoutFinalDot) }));
 }
@@ -62,9 +62,9 @@ interface Machine {
  * the host name is used.
  */
 export function parseSearchRules(text: string, { hostname, environment }: Machine): SearchRules {
-  const { LOCALDOMAIN: ownDomains, RES_OPTIONS: ownOptions = "" } = environment;
-  const overrides = [ownDomains === undefined ? "" : `search ${ownDomains}`, `options ${ownOptions}`];
-  const lines = linesOf([text.replaceAll(";", "#"), ...overrides].join("\n"));
+  const { LOCALDOMAIN: envDomains, RES_OPTIONS: envOptions = "" } = environment;
+  const overrides = [envDomains === undefined ? "" : `search ${envDomains}`, `options ${envOptions}`];
+  const lines = wordsByLine([text.replaceAll(";", "#"), ...overrides].join("\n"));
   const listed = lines.findLast(([keyword]) => keyword === "search" || keyword === "domain")?.slice(1);
   const domains = listed ?? [hostname.split(".").slice(1).join(".")];
   const options = lines.filter(([keyword]) => keyword === "options").flat();
@@ -84,10 +84,10 @@ export type Source = "files" | "dns" | "libc";
 
 /** The sources of host names, in order. "libc" comes last, because its lookups can't be cancelled. */
 export function parseSources(text: string): readonly Source[] {
-  const line = linesOf(text.replaceAll(/\[.*?\]|:/g, " ")).find(([database]) => database === "hosts");
+  const line = wordsByLine(text.replaceAll(/\[.*?\]|:/g, " ")).find(([database]) => database === "hosts");
   const names = line?.slice(1) ?? ["files", "dns"];
-  const own = names.filter((name) => name === "files" || name === "dns");
-  return own.length === names.length ? own : [...own, "libc"];
+  const supported = names.filter((name) => name === "files" || name === "dns");
+  return supported.length === names.length ? supported : [...supported, "libc"];
 }
 
 export function withoutFinalDot(name: string): string {
@@ -95,6 +95,6 @@ export function withoutFinalDot(name: string): string {
 }
 
 /** The words of each line, without comments. */
-function linesOf(text: string): readonly (readonly string[])[] {
+function wordsByLine(text: string): readonly (readonly string[])[] {
   return text.split("\n").map((line) => line.replace(/#.*/, "").match(/\S+/g) ?? []);
 }

@@ -7,4 +7,4 @@ export {
   totalBytes,
   usableBytes,
 } from "./free-space.ts";
-export { inheritOwner, inheritOwnerNow } from "./owner.ts";
+export { inheritOwner, inheritOwnerSync } from "./owner.ts";

@@ -19,29 +19,29 @@ let hasWarned = false;
  * If this process and `file` belong to root, gives `file` the user and the group of `directory`. It follows no link,
  * and ignores a missing file. Never throws: the first failure causes a warning.
  */
-export function inheritOwnerNow(file: string, directory = path.dirname(file)): void {
+export function inheritOwnerSync(file: string, directory = path.dirname(file)): void {
   if (process.geteuid?.() !== ROOT) return;
   try {
     const { uid, gid } = statSync(directory);
-    if (uid !== ROOT && isRootsOwn(lstatSync(file))) lchownSync(file, uid, gid);
+    if (uid !== ROOT && isSafeToChown(lstatSync(file))) lchownSync(file, uid, gid);
   } catch (error) {
     warn(file, error);
   }
 }
 
-/** Like `inheritOwnerNow`, without blocking the event loop. */
+/** Like `inheritOwnerSync`, without blocking the event loop. */
 export async function inheritOwner(file: string): Promise<void> {
   if (process.geteuid?.() !== ROOT) return;
   try {
     const { uid, gid } = await stat(path.dirname(file));
-    if (uid !== ROOT && isRootsOwn(await lstat(file))) await lchown(file, uid, gid);
+    if (uid !== ROOT && isSafeToChown(await lstat(file))) await lchown(file, uid, gid);
   } catch (error) {
     warn(file, error);
   }
 }
 
 /** Excludes hard links, which could refer to any file on the system. */
-function isRootsOwn(stats: Stats): boolean {
+function isSafeToChown(stats: Stats): boolean {
   return stats.uid === ROOT && (stats.isDirectory() || stats.nlink === 1);
 }
 

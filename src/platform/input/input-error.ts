@@ -14,10 +14,10 @@ export class InputError extends Error {
 
 /** Converts a file system, zlib or decoder error to an InputError. */
 export function inputErrorOf(error: unknown): InputError {
-  return error instanceof InputError ? error : new InputError(problemOf(error), { cause: error });
+  return error instanceof InputError ? error : new InputError(describeReadError(error), { cause: error });
 }
 
-function problemOf(error: unknown): string {
+function describeReadError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const code = "code" in error ? String(error.code) : "";
   switch (code) {

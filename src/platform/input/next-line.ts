@@ -17,7 +17,7 @@ const LINE_FEED: Readonly<Record<Encoding, Buffer>> = {
 /**
  * The byte order mark that is prepended to the rest of the stream, so that the next reader detects the same encoding.
  */
-const MARK: Readonly<Record<Encoding, Buffer>> = {
+const BYTE_ORDER_MARK: Readonly<Record<Encoding, Buffer>> = {
   "utf-8": Buffer.of(),
   "utf-16le": Buffer.of(0xff, 0xfe),
   "utf-16be": Buffer.of(0xfe, 0xff),
@@ -42,7 +42,7 @@ async function bytesOfLine(stream: Readable): Promise<Buffer> {
   let bytes = Buffer.alloc(0);
   if (stream.readableEnded) return bytes;
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
-  const take = (chunk: Buffer): void => {
+  const onData = (chunk: Buffer): void => {
     bytes = Buffer.concat([bytes, chunk]);
     const encoding = encodingOf(bytes);
     const end = endOfLine(bytes, LINE_FEED[encoding]);
@@ -52,15 +52,15 @@ async function bytesOfLine(stream: Readable): Promise<Buffer> {
     }
     if (end === undefined) return;
     stream.pause();
-    stream.unshift(Buffer.concat([MARK[encoding], bytes.subarray(end)]));
+    stream.unshift(Buffer.concat([BYTE_ORDER_MARK[encoding], bytes.subarray(end)]));
     resolve(bytes.subarray(0, end));
   };
   const finish = (): void => resolve(bytes);
-  stream.on("data", take).once("end", finish).once("error", reject).resume();
+  stream.on("data", onData).once("end", finish).once("error", reject).resume();
   try {
     return await promise;
   } finally {
-    stream.off("data", take).off("end", finish).off("error", reject);
+    stream.off("data", onData).off("end", finish).off("error", reject);
   }
 }
 

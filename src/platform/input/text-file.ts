@@ -29,15 +29,15 @@ export function decodeTextFile(
   { bytesMax = DATA_BYTES_MAX, requiresEnd = false }: TextOptions = {},
 ): string {
   try {
-    const plain = isGzip(bytes) ? gunzipped(bytes, bytesMax) : bytes;
-    const text = decoded(plain, { stream: !requiresEnd });
+    const plain = isGzip(bytes) ? gunzipWithLimit(bytes, bytesMax) : bytes;
+    const text = decodeStrictly(plain, { stream: !requiresEnd });
     return text.includes("\r\n") ? text.replaceAll("\r\n", "\n") : text;
   } catch (error) {
     throw inputErrorOf(error);
   }
 }
 
-function decoded(bytes: Buffer, options: { readonly stream: boolean }): string {
+function decodeStrictly(bytes: Buffer, options: { readonly stream: boolean }): string {
   try {
     return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes, options);
   } catch (cause) {
@@ -45,7 +45,7 @@ function decoded(bytes: Buffer, options: { readonly stream: boolean }): string {
   }
 }
 
-function gunzipped(bytes: Buffer, bytesMax: number): Buffer {
+function gunzipWithLimit(bytes: Buffer, bytesMax: number): Buffer {
   const { gunzipSync } = process.getBuiltinModule("node:zlib"); // loaded lazily, because few commands need it
   try {
     return gunzipSync(bytes, { maxOutputLength: bytesMax });

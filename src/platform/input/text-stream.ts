@@ -19,7 +19,8 @@ export async function* textLines(
   source: AsyncIterable<Buffer>,
   options: StreamOptions = {},
 ): AsyncGenerator<string, void, undefined> {
-  for await (const piece of textPieces(source, options)) yield* piece.replace(/\n$/, "").split("\n").map(withoutReturn);
+  for await (const piece of textPieces(source, options))
+    yield* piece.replace(/\n$/, "").split("\n").map(stripCarriageReturn);
 }
 
 /**
@@ -31,7 +32,7 @@ export async function* textPieces(
   options: StreamOptions = {},
 ): AsyncGenerator<string, void, undefined> {
   let rest = "";
-  for await (const chunk of decoded(source, options)) {
+  for await (const chunk of decodeStream(source, options)) {
     const end = chunk.lastIndexOf("\n") + 1;
     if (rest.length + (end === 0 ? chunk.length : chunk.indexOf("\n")) > LINE_CHARS_MAX)
       throw new InputError(`a line is longer than ${LINE_CHARS_MAX} characters, which is the limit`);
@@ -41,13 +42,13 @@ export async function* textPieces(
   if (rest !== "") yield rest;
 }
 
-async function* decoded(
+async function* decodeStream(
   source: AsyncIterable<Buffer>,
   options: StreamOptions,
 ): AsyncGenerator<string, void, undefined> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   try {
-    for await (const chunk of withWholeHead(inflated(source, options))) {
+    for await (const chunk of bufferFirstChunk(decompressIfGzip(source, options))) {
       decoder ??= new TextDecoder(encodingOf(chunk), { fatal: true });
       yield decoder.decode(chunk, { stream: true });
     }
@@ -58,7 +59,7 @@ async function* decoded(
 }
 
 /** Buffers the first chunk until it is long enough to detect the format. A pipe may deliver one byte at a time. */
-async function* withWholeHead(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, undefined> {
+async function* bufferFirstChunk(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, undefined> {
   let head: Buffer | undefined = Buffer.alloc(0);
   for await (const chunk of source) {
     if (head !== undefined) head = Buffer.concat([head, chunk]);
@@ -70,11 +71,11 @@ async function* withWholeHead(source: AsyncIterable<Buffer>): AsyncGenerator<Buf
 }
 
 /** Decompresses the stream if it starts with the gzip magic number. */
-async function* inflated(
+async function* decompressIfGzip(
   source: AsyncIterable<Buffer>,
   options: StreamOptions,
 ): AsyncGenerator<Buffer, void, undefined> {
-  const chunks = withWholeHead(source);
+  const chunks = bufferFirstChunk(source);
   const first = await chunks.next();
   if (first.done === true) return;
   const all = async function* (): AsyncGenerator<Buffer, void, undefined> {
@@ -85,10 +86,10 @@ async function* inflated(
       await chunks.return();
     }
   };
-  yield* isGzip(first.value) ? gunzipped(all(), options) : all();
+  yield* isGzip(first.value) ? gunzipStream(all(), options) : all();
 }
 
-async function* gunzipped(
+async function* gunzipStream(
   bytes: AsyncGenerator<Buffer>,
   { requiresEnd = false }: StreamOptions,
 ): AsyncGenerator<Buffer, void, undefined> {
@@ -100,16 +101,16 @@ async function* gunzipped(
   try {
     yield* gunzip;
   } catch (error) {
-    if (requiresEnd || !isCutOff(error)) throw error;
+    if (requiresEnd || !isTruncationError(error)) throw error;
   } finally {
     source.destroy();
   }
 }
 
-function isCutOff(error: unknown): boolean {
+function isTruncationError(error: unknown): boolean {
   return error instanceof Error && "code" in error && error.code === "Z_BUF_ERROR";
 }
 
-function withoutReturn(line: string): string {
+function stripCarriageReturn(line: string): string {
   return line.endsWith("\r") ? line.slice(0, -1) : line;
 }

@@ -41,11 +41,11 @@ export function hasShortKey(certificate: Certificate): boolean {
 }
 
 export function hasSupportedSignature({ signatureAlgorithm: [type, parameters] }: Certificate): boolean {
-  return oidOf(type) === RSA_PSS ? isUsualPss(parameters) : SIGNATURES.includes(oidOf(type));
+  return oidOf(type) === RSA_PSS ? isStandardPss(parameters) : SIGNATURES.includes(oidOf(type));
 }
 
 /** RFC 4055, section 3.1: the same hash for message and mask, and a salt as long as the hash. */
-function isUsualPss(parameters: Element | undefined): boolean {
+function isStandardPss(parameters: Element | undefined): boolean {
   const [hash, mask, salt] = [0xa0, 0xa1, 0xa2].map((tag) => {
     const field = sequenceOf(parameters).find((one) => one.tag === tag);
     return field && elementsOf(field.content)[0];

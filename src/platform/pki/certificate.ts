@@ -111,7 +111,7 @@ export function isSelfSigned(certificate: Certificate): boolean {
  * Extracts the common name from a distinguished name in Node's format, which has lines such as "O=Example" and "CN=m1".
  * Returns all attributes if there is no common name.
  */
-export function nameIn(distinguishedName: string | undefined): string {
+export function commonNameOrDn(distinguishedName: string | undefined): string {
   const lines = distinguishedName?.split("\n") ?? [];
   const commonName = lines.findLast((line) => line.startsWith("CN="))?.slice("CN=".length);
   // Node puts a backslash before punctuation, and writes a control character as a backslash and two hexadecimal digits.
@@ -123,7 +123,7 @@ export function nameIn(distinguishedName: string | undefined): string {
 
 /** A distinguished name for a message. */
 export function quotedName(distinguishedName: string | undefined): string {
-  return `"${printable(nameIn(distinguishedName).slice(0, NAME_CHARS_MAX))}"`;
+  return `"${printable(commonNameOrDn(distinguishedName).slice(0, NAME_CHARS_MAX))}"`;
 }
 
 const NAME_CHARS_MAX = 128;

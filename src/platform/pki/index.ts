@@ -1,18 +1,26 @@
 // Reads and verifies certificates, keys and revocation lists, for members, the client and `keelson cert`.
 export {
   type Certificate,
+  commonNameOrDn,
   isSelfSigned,
   isSignedBy,
   isUsableAs,
-  nameIn,
   parseCertificate,
   quotedName,
   type TlsRole,
 } from "./certificate.ts";
 export { CertificateError } from "./certificate-error.ts";
 export { type Chain, keyUsageProblem } from "./chain-rules.ts";
-export { opensslErrorOn, presentedOn, weaknessIn } from "./handshake.ts";
-export { canonicalAddress, type Hosts, hostListOf, hostsIn, matchesHost, textNamesIn, wrongHost } from "./names.ts";
+export { describeWeakCertificate, opensslErrorOf, readPeerCertificates } from "./handshake.ts";
+export {
+  altNamesOfType,
+  canonicalAddress,
+  describeHostMismatch,
+  type Hosts,
+  hostListOf,
+  hostsIn,
+  matchesHost,
+} from "./names.ts";
 export {
   certificatesIn,
   keyPairProblem,
@@ -26,8 +34,8 @@ export {
 export {
   isRevokedByIssuer,
   listsSerialNumber,
+  parseSerialNumber,
   type RevocationList,
   revocationListsIn,
-  serialOf,
 } from "./revocation-list.ts";
-export { isAmong, type Presented, type Verification, verify } from "./verify.ts";
+export { isAmong, type PeerCertificates, type Verification, verify } from "./verify.ts";

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { issueLeaf } from "../../../test/support/pki/issuer.ts";
 import { NAME_TAG, parseCertificate } from "./certificate.ts";
 import type { Element } from "./der.ts";
-import { satisfies } from "./name-constraints.ts";
+import { meetsNameConstraints } from "./name-constraints.ts";
 
 const dns = (domain: string): Element => ({ tag: NAME_TAG.dns, content: Buffer.from(domain) });
 const uri = (domain: string): Element => ({ tag: NAME_TAG.uri, content: Buffer.from(domain) });
@@ -30,7 +30,15 @@ test("a certificate name is checked only against name constraints of the same ty
     ["https://10.1.2.3/", uri("a.test"), false, false],
   ] as const) {
     const leaf = parseCertificate(new X509Certificate(issueLeaf("leaf", { hosts: [name] }, undefined).der));
-    assert.equal(satisfies(leaf, { permitted: [constraint], excluded: [] }), ifPermitted, `${name}, permitted`);
-    assert.equal(satisfies(leaf, { permitted: [], excluded: [constraint] }), ifExcluded, `${name}, excluded`);
+    assert.equal(
+      meetsNameConstraints(leaf, { permitted: [constraint], excluded: [] }),
+      ifPermitted,
+      `${name}, permitted`,
+    );
+    assert.equal(
+      meetsNameConstraints(leaf, { permitted: [], excluded: [constraint] }),
+      ifExcluded,
+      `${name}, excluded`,
+    );
   }
 });

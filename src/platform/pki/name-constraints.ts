@@ -7,7 +7,7 @@
 import { isIP } from "node:net";
 import { type Certificate, EXTENSION, extensionOf, NAME_TAG } from "./certificate.ts";
 import { type Element, elementsOf, sequenceOf } from "./der.ts";
-import { matchesHost, textNamesIn } from "./names.ts";
+import { altNamesOfType, matchesHost } from "./names.ts";
 
 export type NameConstraints = Readonly<Record<"permitted" | "excluded", readonly Element[]>>;
 
@@ -28,8 +28,8 @@ export function nameConstraintsOf(ca: Certificate): NameConstraints {
 }
 
 /** Each type of name is restricted only by the constraints of that type. */
-export function satisfies(leaf: Certificate, constraints: NameConstraints): boolean {
-  const excludedHosts = textNamesIn({ alternativeNames: constraints.excluded }, "dns");
+export function meetsNameConstraints(leaf: Certificate, constraints: NameConstraints): boolean {
+  const excludedHosts = altNamesOfType({ alternativeNames: constraints.excluded }, "dns");
   if (excludedHosts.some((host) => matchesHost(leaf, host))) return false;
   return leaf.alternativeNames.every((name) => {
     const permitted = constraints.permitted.filter(({ tag }) => tag === name.tag);

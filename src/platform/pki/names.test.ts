@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import { issueLeaf } from "../../../test/support/pki/issuer.ts";
 import { type Certificate, parseCertificate } from "./certificate.ts";
-import { matchesHost, textNamesIn, wrongHost } from "./names.ts";
+import { altNamesOfType, describeHostMismatch, matchesHost } from "./names.ts";
 
 const certificateFor = (...hosts: readonly string[]): Certificate =>
   parseCertificate(new X509Certificate(issueLeaf("localhost", { hosts }, undefined).der));
@@ -34,11 +34,11 @@ for (const [name, matching, others] of [
 
 test("host name verification ignores the common name", () => {
   assert.equal(matchesHost(certificateFor(), "localhost"), false);
-  assert.match(wrongHost(certificateFor(), "localhost"), /a common name doesn't count/);
+  assert.match(describeHostMismatch(certificateFor(), "localhost"), /a common name doesn't count/);
 });
 
 test("a certificate name with a comma or line feed is not split, and is escaped in messages", () => {
   const certificate = certificateFor("http://a/, DNS:root", "b\n\u001b[2J");
-  assert.deepEqual(textNamesIn(certificate, "uri"), ["http://a/, DNS:root"]);
-  assert.equal(wrongHost(certificate, "c"), "is for b\\n\\u001b[2J, not for c");
+  assert.deepEqual(altNamesOfType(certificate, "uri"), ["http://a/, DNS:root"]);
+  assert.equal(describeHostMismatch(certificate, "c"), "is for b\\n\\u001b[2J, not for c");
 });

@@ -6,7 +6,7 @@ import { isIP, SocketAddress } from "node:net";
 import { printable } from "../../base/index.ts";
 import { type Certificate, NAME_TAG } from "./certificate.ts";
 
-type Named = Pick<Certificate, "alternativeNames">;
+type WithAltNames = Pick<Certificate, "alternativeNames">;
 
 export interface Hosts {
   /** As they are written in the certificate, wildcards included. */
@@ -18,25 +18,28 @@ export interface Hosts {
 /** Underscores aren't valid in host names, but common. */
 const HOST_NAME = /^\w[\w-]*(\.\w[\w-]*)*$/;
 
-export function hostsIn(certificate: Named): Hosts {
+export function hostsIn(certificate: WithAltNames): Hosts {
   const addresses = certificate.alternativeNames.filter(({ tag }) => tag === NAME_TAG.ip);
-  return { names: textNamesIn(certificate, "dns"), addresses: addresses.flatMap(({ content }) => addressOf(content)) };
+  return {
+    names: altNamesOfType(certificate, "dns"),
+    addresses: addresses.flatMap(({ content }) => addressOf(content)),
+  };
 }
 
 /** Names and addresses in the certificate's order. */
-export function hostListOf({ alternativeNames }: Named): readonly string[] {
+export function hostListOf({ alternativeNames }: WithAltNames): readonly string[] {
   return alternativeNames.flatMap((name) => Object.values(hostsIn({ alternativeNames: [name] })).flat());
 }
 
 /** The subject alternative names of one type. */
-export function textNamesIn({ alternativeNames }: Named, type: "dns" | "uri"): readonly string[] {
+export function altNamesOfType({ alternativeNames }: WithAltNames, type: "dns" | "uri"): readonly string[] {
   return alternativeNames.filter(({ tag }) => tag === NAME_TAG[type]).map(({ content }) => content.toString("latin1"));
 }
 
 /**
  * Whether the certificate is for `host`, a name or an IP address. A wildcard stands for exactly one label, the first.
  */
-export function matchesHost(certificate: Named, host: string): boolean {
+export function matchesHost(certificate: WithAltNames, host: string): boolean {
   const { names, addresses } = hostsIn(certificate);
   const address = host.replace(/^\[(.*)\]$/, "$1");
   if (isIP(address) !== 0) return addresses.includes(canonicalAddress(address));
@@ -48,7 +51,7 @@ export function matchesHost(certificate: Named, host: string): boolean {
 }
 
 /** Describes a host name mismatch, in a phrase that follows a subject such as "the certificate". */
-export function wrongHost(certificate: Named, host: string): string {
+export function describeHostMismatch(certificate: WithAltNames, host: string): string {
   const all = hostListOf(certificate);
   if (all.length === 0) return `has no subject alternative name for ${host}, and a common name doesn't count`;
   return `is for ${printable(all.join(", "))}, not for ${host}`;

@@ -35,45 +35,45 @@ const KEY_TYPES = ["pkcs8", "pkcs1", "sec1"] as const;
 
 /**
  * Returns all blocks in order. Throws CertificateError for a malformed block. An incomplete block is reported to
- * `skipped`, which also throws by default.
+ * `onSkipped`, which also throws by default.
  */
-export function readPem(source: PemText, skipped: OnSkipped = fail): readonly PemBlock[] {
+export function readPem(source: PemText, onSkipped: OnSkipped = fail): readonly PemBlock[] {
   const text = Buffer.from(source).toString("latin1").replaceAll("\0", "");
   const lineAt = (index: number): number => text.slice(0, index).split("\n").length;
-  const incomplete = ({ index }: RegExpExecArray): void =>
-    skipped(`has an incomplete PEM block at line ${lineAt(index)}`);
+  const reportIncomplete = ({ index }: RegExpExecArray): void =>
+    onSkipped(`has an incomplete PEM block at line ${lineAt(index)}`);
   const blocks: PemBlock[] = [];
   let begin: RegExpExecArray | undefined;
   for (const token of text.matchAll(TOKEN)) {
     const [, boundary, label = ""] = token;
     if (boundary === undefined) continue;
     if (boundary === "END" && begin?.[2] === label) {
-      const block = blockOf(label, text.slice(begin.index + begin[0].length, token.index));
+      const block = parseBlock(label, text.slice(begin.index + begin[0].length, token.index));
       blocks.push(block ?? fail(`has a damaged PEM block at line ${lineAt(begin.index)}`));
-    } else if (begin !== undefined || boundary === "END") incomplete(begin ?? token);
+    } else if (begin !== undefined || boundary === "END") reportIncomplete(begin ?? token);
     begin = boundary === "BEGIN" ? token : undefined;
   }
-  if (begin !== undefined) incomplete(begin);
+  if (begin !== undefined) reportIncomplete(begin);
   return blocks;
 }
 
 /** The certificates in a text, which may also hold keys. Throws CertificateError if it has none, or a damaged one. */
 export function certificatesIn(
   source: PemText,
-  skipped: OnSkipped = fail,
+  onSkipped: OnSkipped = fail,
 ): readonly [X509Certificate, ...X509Certificate[]] {
-  return certificatesOf(readPem(source, skipped), skipped);
+  return certificatesFromBlocks(readPem(source, onSkipped), onSkipped);
 }
 
 /**
  * Like `certificatesIn`, without the CAs that the text itself marks as rejected for servers, as the bundles of some
  * systems do.
  */
-export function serverCasIn(source: PemText, skipped: OnSkipped): readonly X509Certificate[] {
-  const blocks = readPem(source, skipped);
+export function serverCasIn(source: PemText, onSkipped: OnSkipped): readonly X509Certificate[] {
+  const blocks = readPem(source, onSkipped);
   const usable = blocks.filter((block) => !isRejectedForServers(block));
   if (usable.length === 0 && blocks.length > 0) fail("has only CAs that it marks as rejected for servers");
-  return certificatesOf(usable, skipped);
+  return certificatesFromBlocks(usable, onSkipped);
 }
 
 /**
@@ -133,19 +133,19 @@ export function pemOf(key: KeyObject): string {
 }
 
 /** Undefined if the body is not base64. */
-function blockOf(label: string, body: string): PemBlock | undefined {
+function parseBlock(label: string, body: string): PemBlock | undefined {
   const base64 = body.replaceAll(HEADER, "").replaceAll(/\s/g, "");
   if (!BASE64.test(base64)) return undefined;
   const isEncrypted = label.startsWith("ENCRYPTED") || /Proc-Type:.*ENCRYPTED/.test(body);
   return { label, der: Buffer.from(base64, "base64"), isEncrypted };
 }
 
-function certificatesOf(
+function certificatesFromBlocks(
   blocks: readonly PemBlock[],
-  skipped: OnSkipped,
+  onSkipped: OnSkipped,
 ): readonly [X509Certificate, ...X509Certificate[]] {
   if (blocks.some(({ label }) => label === "PKCS7"))
-    skipped('has certificates in a PKCS #7 block; convert it with "openssl pkcs7 -print_certs"');
+    onSkipped('has certificates in a PKCS #7 block; convert it with "openssl pkcs7 -print_certs"');
   const [first, ...others] = blocks.filter(({ label }) => CERTIFICATE_LABELS.includes(label)).map(certificateOf);
   return first === undefined ? fail("has no certificate in PEM format") : [first, ...others];
 }

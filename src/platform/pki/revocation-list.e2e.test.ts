@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { TestAuthority } from "../../../test/support/pki/openssl-authority.ts";
-import { revocationListsIn, serialOf } from "./revocation-list.ts";
+import { parseSerialNumber, revocationListsIn } from "./revocation-list.ts";
 
 const revokedSerials = (file: Buffer): ReadonlySet<bigint> =>
   new Set(revocationListsIn(file).flatMap(({ serialNumbers }) => [...serialNumbers]));
@@ -11,7 +11,7 @@ const revokedSerials = (file: Buffer): ReadonlySet<bigint> =>
 test("revocation lists are read from PEM and DER, including several lists in one file", () => {
   const [authority, other] = [new TestAuthority(), new TestAuthority()];
   const [alice, bob, carol] = [authority.issue("alice"), authority.issue("bob"), other.issue("carol")];
-  const serials = [alice, bob, carol].map(({ cert }) => serialOf(new X509Certificate(cert).serialNumber));
+  const serials = [alice, bob, carol].map(({ cert }) => parseSerialNumber(new X509Certificate(cert).serialNumber));
   const [pem, otherPem] = [readFileSync(authority.revoke(alice, bob)), readFileSync(other.revoke(carol))];
   assert.deepEqual([...revokedSerials(pem)].sort(), serials.slice(0, 2).sort());
   assert.deepEqual([...revokedSerials(Buffer.concat([pem, otherPem]))].sort(), serials.sort());
@@ -24,7 +24,7 @@ test("revocation lists support long and negative serial numbers", () => {
   const authority = new TestAuthority();
   const serials = ["-5", "-128", "127", "128", `0x${"f".repeat(38)}`];
   const issued = serials.map((serial, at) => authority.issue(`m${at}`, { serial }));
-  const expected = issued.map(({ cert }) => serialOf(new X509Certificate(cert).serialNumber));
+  const expected = issued.map(({ cert }) => parseSerialNumber(new X509Certificate(cert).serialNumber));
   assert.deepEqual(expected.slice(0, 4), [-5n, -128n, 127n, 128n]);
   assert.deepEqual(revokedSerials(readFileSync(authority.revoke(...issued))), new Set(expected));
 });

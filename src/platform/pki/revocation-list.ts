@@ -51,7 +51,7 @@ export function isRevokedByIssuer(lists: readonly RevocationList[], certificate:
 }
 
 /** A serial number in hexadecimal digits, as Node prints it. Some CAs issue negative ones. */
-export function serialOf(hexadecimal: string): bigint {
+export function parseSerialNumber(hexadecimal: string): bigint {
   return hexadecimal.startsWith("-") ? -BigInt(`0x${hexadecimal.slice(1)}`) : BigInt(`0x${hexadecimal}`);
 }
 

@@ -12,7 +12,7 @@ import { type Certificate, EXTENSION, extensionOf, isSignedBy, namesAsIssuer, qu
 import { type Chain, opensslRuleViolation, type Use, violationsOf } from "./chain-rules.ts";
 
 /** The certificates that the peer presented in a TLS handshake, and OpenSSL's verdict on them. */
-export interface Presented {
+export interface PeerCertificates {
   /** The leaf, then everything else that the other end sent, in any order. */
   readonly certificates: Chain;
   /** OpenSSL's error code, such as "CERT_HAS_EXPIRED", or undefined if OpenSSL accepted the chain. */
@@ -36,16 +36,16 @@ const SIGNATURE_CHECKS_MAX = 24;
  * Verifies the presented certificates for `use`. A chain may end at any `trusted` certificate: a root, an intermediate
  * CA or the leaf itself. If no chain is valid, reports the chain with the fewest violations.
  */
-export function verify(presented: Presented, trusted: readonly Certificate[], use: Use): Verification {
+export function verify(presented: PeerCertificates, trusted: readonly Certificate[], use: Use): Verification {
   const { certificates, opensslError } = presented;
-  const found = chainsOf(certificates, trusted)
+  const found = buildChains(certificates, trusted)
     .map((chain) => ({ chain, violations: violationsOf(chain, use) }))
     .sort((one, other) => one.violations.length - other.violations.length);
   const valid = found.filter(({ violations }) => violations.length === 0).map(({ chain }) => chain);
   const chain = valid.find((one) => opensslError === undefined || opensslRuleViolation(one, use) === undefined);
   if (chain !== undefined) return { type: "trusted", chain };
   const [best] = found;
-  if (best === undefined) return { type: "unknown-ca", problem: unknownCa(certificates[0]) };
+  if (best === undefined) return { type: "unknown-ca", problem: describeUnknownCa(certificates[0]) };
   const problem = best.violations[0] ?? `${opensslRuleViolation(best.chain, use)} (${opensslError})`;
   return { type: "invalid", chain: best.chain, problem };
 }
@@ -55,7 +55,7 @@ export function isAmong({ x509 }: Certificate, certificates: readonly Certificat
 }
 
 /** The chains of valid signatures from the leaf to a trusted certificate, shortest first. */
-function chainsOf([leaf, ...intermediates]: Chain, trusted: readonly Certificate[]): readonly Chain[] {
+function buildChains([leaf, ...intermediates]: Chain, trusted: readonly Certificate[]): readonly Chain[] {
   const candidates = [...trusted, ...intermediates.filter((one) => !isAmong(one, trusted))];
   const complete: Chain[] = isAmong(leaf, trusted) ? [[leaf]] : [];
   const partial: Chain[] = [[leaf]];
@@ -94,6 +94,6 @@ function isSameEntity(one: Certificate, other: Certificate): boolean {
   return one.subject.equals(other.subject) && one.publicKey.equals(other.publicKey) && namesOf(one) === namesOf(other);
 }
 
-function unknownCa({ x509 }: Certificate): string {
+function describeUnknownCa({ x509 }: Certificate): string {
   return `was issued by ${quotedName(x509.issuer)}, which does not chain to a trusted CA; add its CA to the CA file, or its intermediate CAs to the certificate's file`;
 }

@@ -18,7 +18,7 @@ export class StatusLines {
   readonly #stream: DisplayStream;
   #timer: NodeJS.Timeout | undefined;
   /** The number of status lines on the terminal. The cursor is at the end of the last one. */
-  #drawn = 0;
+  #visibleLines = 0;
 
   constructor(stream: DisplayStream) {
     this.#stream = stream;
@@ -36,8 +36,8 @@ export class StatusLines {
       for (const line of lines) this.#stream.write(`${printable(line)}\n`);
       return;
     }
-    this.#stream.write(this.#erasure() + lines.map((line) => printable(line).slice(0, width)).join("\n"));
-    this.#drawn = lines.length;
+    this.#stream.write(this.#eraseSequence() + lines.map((line) => printable(line).slice(0, width)).join("\n"));
+    this.#visibleLines = lines.length;
   }
 
   /** Shows the result of `render` periodically, until `close`. The timer doesn't keep the process alive. */
@@ -57,12 +57,12 @@ export class StatusLines {
   }
 
   #erase(): void {
-    if (this.#drawn > 0) this.show([]);
+    if (this.#visibleLines > 0) this.show([]);
   }
 
   /** Erases the cursor's line, then each status line above it. */
-  #erasure(): string {
-    return `\r\u001b[K${"\u001b[A\u001b[K".repeat(Math.max(0, this.#drawn - 1))}`;
+  #eraseSequence(): string {
+    return `\r\u001b[K${"\u001b[A\u001b[K".repeat(Math.max(0, this.#visibleLines - 1))}`;
   }
 }
 

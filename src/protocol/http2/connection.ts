@@ -4,7 +4,7 @@ import { TransientMap, unreachable } from "../../base/index.ts";
 import { ConnectionError, DEFAULT_WINDOW_BYTES, ERROR, FRAME, SETTING, type Settings } from "./frames.ts";
 import type { Headers } from "./header-reader.ts";
 import { HeaderBlockError } from "./hpack/decoder.ts";
-import { type Received, type ReceivedData, type ReceivedWindowUpdate, Receiver } from "./receiver.ts";
+import { type DecodedFrame, type ReceivedData, type ReceivedWindowUpdate, Receiver } from "./receiver.ts";
 import { Sender } from "./sender.ts";
 import type { Stream } from "./stream.ts";
 
@@ -20,7 +20,7 @@ export interface CommonOptions {
 const WINDOW_BYTES = 1_048_576;
 const HEADER_LIST_BYTES_MAX = 65_536;
 /** The maximum number of frames handled per event loop iteration. An RPC needs two or three frames. */
-const TURN_FRAMES = 512;
+const FRAMES_PER_TURN = 512;
 const NO_BYTES = new Uint8Array(0);
 
 /** The owner of the socket passes incoming bytes to `receive`, and writes the result of `takeOutput`. */
@@ -80,10 +80,10 @@ export abstract class BaseConnection<S extends Stream> {
     if (this.state === "closed") return true;
     try {
       if (bytes.length > 0) this.receiver.push(bytes);
-      for (let count = 0; count < TURN_FRAMES; count++) {
+      for (let count = 0; count < FRAMES_PER_TURN; count++) {
         const received = this.receiver.next();
         if (received === undefined) return true;
-        this.take(received);
+        this.handleFrame(received);
       }
       return false;
     } catch (error) {
@@ -145,18 +145,18 @@ export abstract class BaseConnection<S extends Stream> {
     this.lost();
   }
 
-  private take(received: Received): void {
+  private handleFrame(received: DecodedFrame): void {
     switch (received.type) {
       case "headers":
         return this.headersReceived(received.headers);
       case "data":
-        return this.data(received);
+        return this.handleData(received);
       case "reset":
-        return this.reset(received.stream, received.code);
+        return this.handleReset(received.stream, received.code);
       case "window-update":
-        return this.windowUpdate(received);
+        return this.handleWindowUpdate(received);
       case "settings":
-        return this.settings(received.settings);
+        return this.handleSettings(received.settings);
       case "ping":
         return this.sender.acknowledge(FRAME.ping, received.payload);
       case "ping-acknowledgement":
@@ -170,8 +170,8 @@ export abstract class BaseConnection<S extends Stream> {
     }
   }
 
-  private data({ stream: id, bytes, length, endStream }: ReceivedData): void {
-    this.refill(length);
+  private handleData({ stream: id, bytes, length, endStream }: ReceivedData): void {
+    this.replenishWindow(length);
     const stream = this.streams.get(id);
     if (stream === undefined) {
       if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "DATA frame on an idle stream");
@@ -186,14 +186,14 @@ export abstract class BaseConnection<S extends Stream> {
   }
 
   /** Returns the received bytes to the connection's window when half of it is used. */
-  private refill(received: number): void {
+  private replenishWindow(received: number): void {
     this.unacknowledged += received;
     if (this.unacknowledged < this.windowBytes / 2) return;
     this.sender.windowUpdate(0, this.unacknowledged);
     this.unacknowledged = 0;
   }
 
-  private reset(id: number, code: number): void {
+  private handleReset(id: number, code: number): void {
     const stream = this.streams.get(id);
     if (stream !== undefined) {
       stream.remoteEnded = true;
@@ -201,7 +201,7 @@ export abstract class BaseConnection<S extends Stream> {
     } else if (this.isIdle(id)) throw new ConnectionError(ERROR.protocol, "RST_STREAM frame on an idle stream");
   }
 
-  private windowUpdate({ stream: id, increment }: ReceivedWindowUpdate): void {
+  private handleWindowUpdate({ stream: id, increment }: ReceivedWindowUpdate): void {
     if (id === 0) {
       if (increment === 0) throw new ConnectionError(ERROR.protocol, "WINDOW_UPDATE frame with an increment of 0");
       return this.sender.growWindow(increment);
@@ -213,7 +213,7 @@ export abstract class BaseConnection<S extends Stream> {
     else if (!this.sender.growStreamWindow(stream, increment)) this.failStream(stream, ERROR.flowControl);
   }
 
-  private settings(settings: Settings): void {
+  private handleSettings(settings: Settings): void {
     for (const [id, value] of settings) {
       if (id === SETTING.initialWindowSize) this.sender.setInitialWindow(value);
       else if (id === SETTING.maxFrameSize) this.sender.setFrameBytesMax(value);

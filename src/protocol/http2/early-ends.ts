@@ -6,20 +6,20 @@
 
 const REMEMBERED_MAX = 10_000;
 
-export class EarlyEnds {
+export class EarlyClosedStreams {
   private readonly streams = new Set<number>();
   /** The highest id that was dropped from the set. Frames up to it are ignored, whichever side ended their stream. */
-  private forgotten = 0;
+  private highestEvictedId = 0;
 
   add(stream: number): void {
     this.streams.add(stream);
     if (this.streams.size <= REMEMBERED_MAX) return;
     const [oldest = 0] = this.streams;
     this.streams.delete(oldest);
-    this.forgotten = Math.max(this.forgotten, oldest);
+    this.highestEvictedId = Math.max(this.highestEvictedId, oldest);
   }
 
   has(stream: number): boolean {
-    return stream <= this.forgotten || this.streams.has(stream);
+    return stream <= this.highestEvictedId || this.streams.has(stream);
   }
 }

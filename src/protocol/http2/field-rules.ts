@@ -43,11 +43,11 @@ export const CONNECTION_FIELDS: ReadonlySet<string> = new Set([
 ]);
 
 export function receivedField(name: string, value: string): ReceivedField {
-  return { name, value, kind: isValue(value) ? kindOf(name, value) : KIND.malformed };
+  return { name, value, kind: isValidValue(value) ? kindOf(name, value) : KIND.malformed };
 }
 
 /** §8.2.1: a valid value has no leading or trailing white space, and no NUL, CR or LF. */
-function isValue(value: string): boolean {
+function isValidValue(value: string): boolean {
   return !(
     isSpace(value.charCodeAt(0)) ||
     isSpace(value.charCodeAt(value.length - 1)) ||
@@ -73,7 +73,7 @@ function kindOf(name: string, value: string): number {
  * §8.3: pseudo-header fields come first, each once, and none of the required ones is missing. CONNECT, which has no
  * path (§8.5), is not supported.
  */
-export function isRequest(fields: readonly ReceivedField[]): boolean {
+export function isValidRequest(fields: readonly ReceivedField[]): boolean {
   let present = 0;
   for (const { kind } of fields) {
     if (kind < KIND.regular && (present >= KIND.regular || (present & kind) !== 0)) return false;
@@ -83,7 +83,7 @@ export function isRequest(fields: readonly ReceivedField[]): boolean {
 }
 
 /** §8.1: trailers have no pseudo-header fields. */
-export function areTrailers(fields: readonly ReceivedField[]): boolean {
+export function areValidTrailers(fields: readonly ReceivedField[]): boolean {
   return fields.every(({ kind }) => kind === KIND.regular || kind === KIND.contentLength);
 }
 

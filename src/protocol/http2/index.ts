@@ -12,6 +12,6 @@ export { ConnectionError, ERROR, FLAG, FRAME, PREFACE } from "./frames.ts";
 export { HeaderDecoder } from "./hpack/decoder.ts";
 export { encodeHeaders } from "./hpack/encoder.ts";
 export type { HeaderField } from "./hpack/static-table.ts";
-export { GrpcMessageReader, PREFIX_BYTES, prefixOf, writePrefix } from "./message-reader.ts";
+export { GrpcMessageReader, messagePrefixOf, PREFIX_BYTES, writePrefix } from "./message-reader.ts";
 export { ServerConnection, type ServerOptions } from "./server-connection.ts";
 export { ServerStream, type StreamListener } from "./server-stream.ts";

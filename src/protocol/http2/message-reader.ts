@@ -71,7 +71,7 @@ export class GrpcMessageReader {
   private readMessage(bytes: Uint8Array, at: number, received: (message: Uint8Array) => void): number {
     if (this.message === undefined) return at;
     const taken = Math.min(this.length - this.messageBytes, bytes.length - at);
-    const message = this.grown(this.message, this.messageBytes + taken);
+    const message = this.ensureCapacity(this.message, this.messageBytes + taken);
     message.set(taken === bytes.length ? bytes : bytes.subarray(at, at + taken), this.messageBytes);
     this.messageBytes += taken;
     if (this.messageBytes === this.length) {
@@ -82,7 +82,7 @@ export class GrpcMessageReader {
     return at + taken;
   }
 
-  private grown(message: Uint8Array, bytes: number): Uint8Array {
+  private ensureCapacity(message: Uint8Array, bytes: number): Uint8Array {
     if (bytes <= message.length) return message;
     const larger = new Uint8Array(Math.min(this.length, Math.max(bytes, 2 * message.length)));
     larger.set(message.subarray(0, this.messageBytes));
@@ -92,7 +92,7 @@ export class GrpcMessageReader {
 }
 
 /** The prefix of a message in the data of a stream. */
-export function prefixOf({ length }: { readonly length: number }): Uint8Array {
+export function messagePrefixOf({ length }: { readonly length: number }): Uint8Array {
   const prefix = new Uint8Array(PREFIX_BYTES);
   writePrefix(prefix, 0, length);
   return prefix;

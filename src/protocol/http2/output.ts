@@ -8,7 +8,7 @@ const BLOCK_BYTES_MAX = 65_536;
 
 /** Frames to be written, in order. */
 export class Output {
-  private full: Uint8Array[] = [];
+  private readyChunks: Uint8Array[] = [];
   private block: Uint8Array = new Uint8Array(0);
   private end = 0;
   private begin = 0;
@@ -45,7 +45,7 @@ export class Output {
   append(payload: Uint8Array): void {
     if (payload.length > COPIED_BYTES_MAX) {
       this.closeBlock();
-      this.full.push(payload);
+      this.readyChunks.push(payload);
     } else {
       this.reserve(payload.length);
       this.block.set(payload, this.end);
@@ -57,8 +57,8 @@ export class Output {
   /** Removes and returns all buffered output, in order. */
   take(): readonly Uint8Array[] {
     this.closeBlock();
-    const taken = this.full;
-    this.full = [];
+    const taken = this.readyChunks;
+    this.readyChunks = [];
     this._bytes = 0;
     return taken;
   }
@@ -81,7 +81,7 @@ export class Output {
 
   /** Moves the filled part of the block to the output list. Later frames use the rest of the block. */
   private closeBlock(): void {
-    if (this.end > this.begin) this.full.push(this.block.subarray(this.begin, this.end));
+    if (this.end > this.begin) this.readyChunks.push(this.block.subarray(this.begin, this.end));
     this.begin = this.end;
   }
 }

@@ -5,7 +5,7 @@ import { ConnectionError, ERROR, FLAG, FRAME, type Frame, readUint32, type Setti
 import { HeaderReader, type Headers } from "./header-reader.ts";
 
 /** A decoded frame. Its byte arrays are views that are valid until the next `push`. */
-export type Received =
+export type DecodedFrame =
   | { readonly type: "headers"; readonly headers: Headers }
   | ReceivedData
   | { readonly type: "reset"; readonly stream: number; readonly code: number }
@@ -33,7 +33,7 @@ export interface ReceivedWindowUpdate {
   readonly increment: number;
 }
 
-const NOTHING: Received = { type: "nothing" };
+const NOTHING: DecodedFrame = { type: "nothing" };
 
 export class Receiver {
   private readonly frames: FrameReader;
@@ -58,13 +58,13 @@ export class Receiver {
    * Returns the next frame, or undefined if more input is needed. Throws ConnectionError or HeaderBlockError, after
    * which the connection must be closed.
    */
-  next(): Received | undefined {
+  next(): DecodedFrame | undefined {
     const frame = this.frames.next();
     if (frame === undefined) return undefined;
     this.headers.requireOrder(frame);
     switch (frame.type) {
       case FRAME.data:
-        return data(frame);
+        return decodeData(frame);
       case FRAME.headers:
         requireStream(frame);
         if ((frame.flags & FLAG.priority) !== 0) rejectSelfDependency(frame);
@@ -81,11 +81,11 @@ export class Receiver {
         requireLength(frame, 4);
         return { type: "reset", stream: frame.stream, code: readUint32(frame.payload, 0) };
       case FRAME.settings:
-        return settings(frame);
+        return decodeSettings(frame);
       case FRAME.ping:
-        return ping(frame);
+        return decodePing(frame);
       case FRAME.goAway:
-        return goAway(frame);
+        return decodeGoAway(frame);
       case FRAME.windowUpdate:
         requireLength(frame, 4);
         return {
@@ -101,11 +101,11 @@ export class Receiver {
   }
 }
 
-function headerBlock(headers: Headers | undefined): Received {
+function headerBlock(headers: Headers | undefined): DecodedFrame {
   return headers === undefined ? NOTHING : { type: "headers", headers };
 }
 
-function data(frame: Frame): Received {
+function decodeData(frame: Frame): DecodedFrame {
   requireStream(frame);
   return {
     type: "data",
@@ -116,7 +116,7 @@ function data(frame: Frame): Received {
   };
 }
 
-function settings({ flags, stream, payload }: Frame): Received {
+function decodeSettings({ flags, stream, payload }: Frame): DecodedFrame {
   if (stream !== 0) throw new ConnectionError(ERROR.protocol, "a SETTINGS frame must use stream 0");
   const isAcknowledgement = (flags & FLAG.ack) !== 0;
   if (payload.length % 6 !== 0 || (isAcknowledgement && payload.length > 0))
@@ -128,13 +128,13 @@ function settings({ flags, stream, payload }: Frame): Received {
   return { type: "settings", settings: all };
 }
 
-function ping(frame: Frame): Received {
+function decodePing(frame: Frame): DecodedFrame {
   if (frame.stream !== 0) throw new ConnectionError(ERROR.protocol, "a PING frame must use stream 0");
   requireLength(frame, 8);
   return (frame.flags & FLAG.ack) === 0 ? { type: "ping", payload: frame.payload } : { type: "ping-acknowledgement" };
 }
 
-function goAway({ stream, payload }: Frame): Received {
+function decodeGoAway({ stream, payload }: Frame): DecodedFrame {
   if (stream !== 0) throw new ConnectionError(ERROR.protocol, "a GOAWAY frame must use stream 0");
   if (payload.length < 8) throw new ConnectionError(ERROR.frameSize, `invalid GOAWAY frame length ${payload.length}`);
   return { type: "go-away", lastStream: readUint32(payload, 0) & 0x7fff_ffff, code: readUint32(payload, 4) };

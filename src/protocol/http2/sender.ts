@@ -53,7 +53,7 @@ export class Sender implements StreamPort {
   private readonly options: SenderOptions;
   private readonly output = new Output();
   /** Streams with newly queued data that have not been served yet. */
-  private fresh: Stream[] = [];
+  private newlyQueued: Stream[] = [];
   /** Streams with more data, in the order of their turns. */
   private readonly continuing = new Set<Stream>();
   /** Streams with more data than their own window allows. */
@@ -90,7 +90,7 @@ export class Sender implements StreamPort {
     this.wasEnqueued = false;
     const isDone = this.serveStreams();
     this.signalled = false;
-    if (this.wasEnqueued || !isDone) this.signal();
+    if (this.wasEnqueued || !isDone) this.notifyOutputReady();
     return this.output.take();
   }
 
@@ -110,7 +110,7 @@ export class Sender implements StreamPort {
       throw new ConnectionError(ERROR.flowControl, `invalid initial window size ${bytes}`);
     if (bytes > this.initialWindow && this.blocked.size > 0) {
       this.windowsGrew = true;
-      this.signal();
+      this.notifyOutputReady();
     }
     this.initialWindow = bytes;
   }
@@ -132,7 +132,7 @@ export class Sender implements StreamPort {
   growWindow(bytes: number): void {
     this.window += bytes;
     if (this.window > WINDOW_BYTES_LIMIT) throw new ConnectionError(ERROR.flowControl, "flow control window overflow");
-    if (this.continuing.size > 0) this.signal();
+    if (this.continuing.size > 0) this.notifyOutputReady();
   }
 
   /** Adds `bytes` to a stream's send window. Returns false if the window exceeds HTTP/2's limit. */
@@ -141,7 +141,7 @@ export class Sender implements StreamPort {
     const window = this.windowOf(stream);
     if (window > 0 && this.blocked.delete(stream)) {
       this.continuing.add(stream);
-      this.signal();
+      this.notifyOutputReady();
     }
     return window <= WINDOW_BYTES_LIMIT;
   }
@@ -155,9 +155,9 @@ export class Sender implements StreamPort {
   enqueue(stream: Stream): void {
     if (stream.isQueued) return;
     stream.isQueued = true;
-    this.fresh.push(stream);
+    this.newlyQueued.push(stream);
     this.wasEnqueued = true;
-    this.signal();
+    this.notifyOutputReady();
   }
 
   forget(stream: Stream): void {
@@ -181,7 +181,7 @@ export class Sender implements StreamPort {
       [type, flags] = [FRAME.continuation, 0];
     }
     this.output.frame(type, { flags: flags | FLAG.endHeaders, stream: id }, rest);
-    this.signal();
+    this.notifyOutputReady();
   }
 
   reset({ id }: Pick<Stream, "id">, code: number): void {
@@ -225,7 +225,7 @@ export class Sender implements StreamPort {
 
   frame(type: number, head: { readonly flags: number; readonly stream: number }, payload: Uint8Array): void {
     this.output.frame(type, head, payload);
-    this.signal();
+    this.notifyOutputReady();
   }
 
   // ---- round-robin scheduling
@@ -233,12 +233,12 @@ export class Sender implements StreamPort {
   /** Serves the queued streams. Returns true if everything that flow control allows has been sent. */
   private serveStreams(): boolean {
     if (this.windowsGrew) this.unblock();
-    const fresh = this.fresh;
-    this.fresh = [];
+    const newlyQueued = this.newlyQueued;
+    this.newlyQueued = [];
     let bytesLeft = TURN_BYTES;
     let at = 0;
-    for (; at < fresh.length && bytesLeft > 0; at++) bytesLeft -= this.serveStream(fresh[at] as Stream);
-    if (at < fresh.length) this.fresh = [...fresh.slice(at), ...this.fresh];
+    for (; at < newlyQueued.length && bytesLeft > 0; at++) bytesLeft -= this.serveStream(newlyQueued[at] as Stream);
+    if (at < newlyQueued.length) this.newlyQueued = [...newlyQueued.slice(at), ...this.newlyQueued];
     bytesLeft = Math.max(bytesLeft, 1); // a flood of small responses must not starve large ones
     // A stream with still more data comes back at the end of the set, and is visited again.
     for (const stream of this.continuing) {
@@ -246,7 +246,7 @@ export class Sender implements StreamPort {
       this.continuing.delete(stream);
       bytesLeft -= this.serveStream(stream);
     }
-    return this.fresh.length === 0 && (this.continuing.size === 0 || this.window <= 0);
+    return this.newlyQueued.length === 0 && (this.continuing.size === 0 || this.window <= 0);
   }
 
   /** Sends a frame of a stream's data, and its trailers if no data is left. Returns the cost. */
@@ -289,7 +289,7 @@ export class Sender implements StreamPort {
     }
   }
 
-  private signal(): void {
+  private notifyOutputReady(): void {
     if (this.signalled) return;
     this.signalled = true;
     this.options.outputReady();

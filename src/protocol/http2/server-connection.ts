@@ -1,8 +1,8 @@
 // The server side of an HTTP/2 connection. It accepts the client's streams, and protects against stream floods. Section
 // numbers refer to RFC 9113.
 import { BaseConnection, type CommonOptions } from "./connection.ts";
-import { EarlyEnds } from "./early-ends.ts";
-import { areTrailers, contentLength, isRequest } from "./field-rules.ts";
+import { EarlyClosedStreams } from "./early-ends.ts";
+import { areValidTrailers, contentLength, isValidRequest } from "./field-rules.ts";
 import { ConnectionError, ERROR, SETTING, STREAM_ID_MAX } from "./frames.ts";
 import type { Headers } from "./header-reader.ts";
 import { encodeHeaders } from "./hpack/encoder.ts";
@@ -18,8 +18,8 @@ export interface ServerOptions extends CommonOptions {
 
 const STREAMS_MAX = 10_000;
 /**
- * The limit on `abandoned`, above which the connection is closed. Rapidly opening and resetting streams causes work
- * that the limit on open streams does not bound. The value lets a legitimate client reset all its streams twice.
+ * The limit on `abandonedCount`, above which the connection is closed. Rapidly opening and resetting streams causes
+ * work that the limit on open streams does not bound. The value lets a legitimate client reset all its streams twice.
  */
 const ABANDONED_MAX = 20_000;
 /** "Request Header Fields Too Large" (§10.5.1). */
@@ -30,12 +30,12 @@ export class ServerConnection extends BaseConnection<ServerStream> {
   private readonly streamsMax: number;
   private lastStream = 0;
   /** Streams whose request is complete, but whose listener has not been told yet. See `receive`. */
-  private complete: ServerStream[] = [];
+  private completeRequests: ServerStream[] = [];
   /** Increases when the client resets a stream before any response, and decreases with each completed call. */
-  private abandoned = 0;
+  private abandonedCount = 0;
   private isShutdownAnnounced = false;
   /** The streams that ended before the client had finished sending. Late frames on them are ignored. */
-  private readonly earlyEnds = new EarlyEnds();
+  private readonly earlyClosed = new EarlyClosedStreams();
 
   constructor(options: ServerOptions) {
     super(options, { peer: "client" });
@@ -52,8 +52,8 @@ export class ServerConnection extends BaseConnection<ServerStream> {
   override receive(bytes?: Uint8Array, { hasMore = false }: { readonly hasMore?: boolean } = {}): boolean {
     const isDone = super.receive(bytes);
     if (!isDone || hasMore) return isDone;
-    const complete = this.complete;
-    this.complete = [];
+    const complete = this.completeRequests;
+    this.completeRequests = [];
     for (const stream of complete) if (!stream.isOver) stream.listener?.ended();
     return true;
   }
@@ -93,11 +93,11 @@ export class ServerConnection extends BaseConnection<ServerStream> {
 
   protected headersReceived(headers: Headers): void {
     const { stream: id, endStream } = headers;
-    const known = this.streams.get(id);
-    if (known !== undefined) return this.trailers(known, headers);
+    const existing = this.streams.get(id);
+    if (existing !== undefined) return this.handleTrailers(existing, headers);
     if (id % 2 === 0) throw new ConnectionError(ERROR.protocol, `stream ${id} cannot be opened`);
     if (id <= this.lastStream) {
-      if (this.earlyEnds.has(id)) return;
+      if (this.earlyClosed.has(id)) return;
       throw new ConnectionError(ERROR.protocol, `stream ${id} cannot be opened again`);
     }
     this.lastStream = id;
@@ -106,16 +106,16 @@ export class ServerConnection extends BaseConnection<ServerStream> {
     } else this.open(headers);
   }
 
-  private trailers(stream: ServerStream, { fields, endStream }: Headers): void {
+  private handleTrailers(stream: ServerStream, { fields, endStream }: Headers): void {
     if (stream.remoteEnded) return this.failStream(stream, ERROR.streamClosed);
-    if (!endStream || fields === undefined || !areTrailers(fields)) return this.failStream(stream, ERROR.protocol);
+    if (!endStream || fields === undefined || !areValidTrailers(fields)) return this.failStream(stream, ERROR.protocol);
     this.remoteEnded(stream); // the fields are ignored, because gRPC does not use request trailers
   }
 
   /** Opens a stream for a new request. `fields` is undefined if the headers exceeded the size limit. */
   private open({ stream: id, fields, endStream }: Headers): void {
     const length = fields && contentLength(fields);
-    if (fields !== undefined && (!isRequest(fields) || Number.isNaN(length))) {
+    if (fields !== undefined && (!isValidRequest(fields) || Number.isNaN(length))) {
       return this.refuse(id, { code: ERROR.protocol, endStream });
     }
     const stream = new ServerStream(id, { port: this.sender, windowBytes: this.windowBytes });
@@ -128,7 +128,7 @@ export class ServerConnection extends BaseConnection<ServerStream> {
 
   /** Resets a stream that was never opened. */
   private refuse(id: number, { code, endStream }: { readonly code: number; readonly endStream: boolean }): void {
-    if (!endStream) this.earlyEnds.add(id);
+    if (!endStream) this.earlyClosed.add(id);
     this.sender.reset({ id }, code);
   }
 
@@ -141,7 +141,7 @@ export class ServerConnection extends BaseConnection<ServerStream> {
   }
 
   protected lateData(id: number): void {
-    if (!this.earlyEnds.has(id)) this.sender.reset({ id }, ERROR.streamClosed);
+    if (!this.earlyClosed.has(id)) this.sender.reset({ id }, ERROR.streamClosed);
   }
 
   /** Handles the end of a request. §8.1.1: a body that is shorter than its content-length is malformed. */
@@ -149,20 +149,20 @@ export class ServerConnection extends BaseConnection<ServerStream> {
     if (stream.isOver) return;
     stream.remoteEnded = true;
     if ((stream.missingBytes ?? 0) > 0 && !stream.mayStopEarly) this.failStream(stream, ERROR.protocol);
-    else this.complete.push(stream);
+    else this.completeRequests.push(stream);
   }
 
   protected streamReset(stream: ServerStream): void {
     const isUnanswered = stream.answer === "none";
     stream.cancel();
-    if (isUnanswered && ++this.abandoned > ABANDONED_MAX)
+    if (isUnanswered && ++this.abandonedCount > ABANDONED_MAX)
       throw new ConnectionError(ERROR.enhanceYourCalm, "too many streams were reset");
   }
 
   protected streamEnded(stream: ServerStream): void {
     this.streams.delete(stream.id);
-    if (!stream.remoteEnded) this.earlyEnds.add(stream.id);
-    if (stream.answer === "complete" && this.abandoned > 0) this.abandoned--;
+    if (!stream.remoteEnded) this.earlyClosed.add(stream.id);
+    if (stream.answer === "complete" && this.abandonedCount > 0) this.abandonedCount--;
   }
 
   /** After its GOAWAY, the client opens no more streams. The open streams continue. */

@@ -59,7 +59,7 @@ export abstract class Stream {
   sendData(bytes: Uint8Array): void {
     if (this.isClosed) return;
     this.queue.push(bytes);
-    this.count(bytes.length);
+    this.adjustQueuedBytes(bytes.length);
     this.port.enqueue(this);
   }
 
@@ -76,7 +76,7 @@ export abstract class Stream {
     const taken = first.length <= bytesMax ? first : first.subarray(0, bytesMax);
     if (taken === first) this.queue.shift();
     else this.queue[0] = first.subarray(bytesMax);
-    this.count(-taken.length);
+    this.adjustQueuedBytes(-taken.length);
     return taken;
   }
 
@@ -116,11 +116,11 @@ export abstract class Stream {
     if (this._isOver) return;
     this._isOver = true;
     this.queue = [];
-    this.count(-this._queuedBytes);
+    this.adjustQueuedBytes(-this._queuedBytes);
     this.port.forget(this);
   }
 
-  private count(bytes: number): void {
+  private adjustQueuedBytes(bytes: number): void {
     this._queuedBytes += bytes;
     this.port.queuedBytes += bytes;
   }

@@ -17,7 +17,7 @@ import {
   readEtcdLog,
   readEtcdMembership,
 } from "./restore-etcd-log.ts";
-import { Tail } from "./restore-etcd-tail.ts";
+import { LogTail } from "./restore-etcd-tail.ts";
 
 /** The directories of an etcd member. */
 export interface EtcdDirectories {
@@ -30,11 +30,11 @@ interface OpenOptions {
   /** Creates the error that is thrown if the files are unusable. */
   readonly refuse: (why: string) => Error;
   /** The advice to give if the WAL is missing. */
-  readonly withoutLog: string;
+  readonly missingWalAdvice: string;
 }
 
 export const IN_USE_BY_ETCD = "etcd is running with it; stop etcd with SIGTERM";
-export const GIVE_WAL_DIR = "specify the --wal-dir that etcd used";
+export const WAL_DIR_ADVICE = "specify the --wal-dir that etcd used";
 
 /** Returns the directories that etcd uses for the same --data-dir and --wal-dir. */
 export function etcdDirectoriesOf({ member, wal }: { readonly member: string; readonly wal: string }): EtcdDirectories {
@@ -42,7 +42,7 @@ export function etcdDirectoriesOf({ member, wal }: { readonly member: string; re
 }
 
 /** Returns the path of etcd's store file in its `snap` directory. */
-export function etcdStoreIn(snap: string): string {
+export function etcdStorePath(snap: string): string {
   return path.join(snap, "db");
 }
 
@@ -57,34 +57,34 @@ export class EtcdMember implements Disposable {
   readonly memberId: bigint;
   /** The peer URLs of all cluster members, by member ID. */
   readonly peerUrls: ReadonlyMap<bigint, readonly string[]>;
-  readonly tail: Tail;
+  readonly tail: LogTail;
   readonly #snap: string;
   readonly #wal: string;
   readonly #refuse: OpenOptions["refuse"];
   readonly #store: BoltFile;
-  readonly #version: string;
+  readonly #fileVersion: string;
 
-  constructor({ snap, wal }: EtcdDirectories, { refuse, withoutLog }: OpenOptions) {
+  constructor({ snap, wal }: EtcdDirectories, { refuse, missingWalAdvice }: OpenOptions) {
     this.#snap = snap;
     this.#wal = wal;
     this.#refuse = refuse;
-    const file = etcdStoreIn(snap);
-    if (this.#reading(() => isEtcdRunning(wal))) throw refuse(IN_USE_BY_ETCD);
-    this.#version = this.#reading(() => versionOf(file));
-    const log = this.#reading(() => readEtcdLog(wal));
-    if (log === undefined) throw refuse(`there is no log in ${wal}; ${withoutLog}`);
-    const descriptor = this.#reading(() => openSync(file, "r"));
+    const file = etcdStorePath(snap);
+    if (this.#wrapErrors(() => isEtcdRunning(wal))) throw refuse(IN_USE_BY_ETCD);
+    this.#fileVersion = this.#wrapErrors(() => fileVersionOf(file));
+    const log = this.#wrapErrors(() => readEtcdLog(wal));
+    if (log === undefined) throw refuse(`there is no log in ${wal}; ${missingWalAdvice}`);
+    const descriptor = this.#wrapErrors(() => openSync(file, "r"));
     try {
       const totalBytes = fstatSync(descriptor).size;
       const read = (at: number, length: number) =>
         readAt(descriptor, { at, length: Math.min(length, totalBytes - at) });
       this.backup = { file, descriptor, totalBytes };
       this.memberId = log.memberId;
-      this.#store = this.#reading(() => new BoltFile(read));
-      this.peerUrls = this.#reading(() => membersOf(log, { snap, store: this.#store }));
-      const isAlone = this.peerUrls.size <= 1;
-      this.tail = this.#reading(
-        () => new Tail(log, { store: this.#store, appliedIndex: appliedIndexOf(this.#store), isAlone }),
+      this.#store = this.#wrapErrors(() => new BoltFile(read));
+      this.peerUrls = this.#wrapErrors(() => membersOf(log, { snap, store: this.#store }));
+      const isSingleMember = this.peerUrls.size <= 1;
+      this.tail = this.#wrapErrors(
+        () => new LogTail(log, { store: this.#store, appliedIndex: appliedIndexOf(this.#store), isSingleMember }),
       );
     } catch (error) {
       closeSync(descriptor);
@@ -94,7 +94,7 @@ export class EtcdMember implements Disposable {
 
   /** Throws if the store lacks entries of the log. */
   requireComplete(): void {
-    if (!this.tail.isUnapplied) return;
+    if (!this.tail.hasUnappliedChanges) return;
     const remedy =
       this.peerUrls.size > 1
         ? "Start all members with etcd, put a key (etcdctl put), stop them with SIGTERM"
@@ -104,19 +104,19 @@ export class EtcdMember implements Disposable {
 
   /** Throws if etcd was started since the files were opened. */
   requireUnchanged(): void {
-    if (this.#reading(() => isEtcdRunning(this.#wal) || versionOf(this.backup.file) !== this.#version))
+    if (this.#wrapErrors(() => isEtcdRunning(this.#wal) || fileVersionOf(this.backup.file) !== this.#fileVersion))
       throw this.#refuse("etcd was started while its store was being copied; stop etcd with SIGTERM, and try again");
   }
 
   revision(): number {
-    return this.#reading(() => revisionIn(this.#store));
+    return this.#wrapErrors(() => revisionIn(this.#store));
   }
 
   /**
    * Hashes the keys and leases. Members restored from the same backup have equal hashes, even if their files differ.
    */
   contentHash(): string {
-    return this.#reading(() => {
+    return this.#wrapErrors(() => {
       const hash = createHash("sha256");
       for (const bucket of ["lease", "key"]) {
         for (const row of this.#store.rows(bucket)) for (const part of row) hash.update(`${part.length} `).update(part);
@@ -129,12 +129,12 @@ export class EtcdMember implements Disposable {
     closeSync(this.backup.descriptor);
   }
 
-  #reading<Result>(read: () => Result): Result {
+  #wrapErrors<Result>(read: () => Result): Result {
     try {
       return read();
     } catch (error) {
       if (isSystemError(error) || error instanceof StorageError) throw this.#refuse(error.message);
-      if (error instanceof BoltError) throw this.#refuse(`${etcdStoreIn(this.#snap)}: ${error.message}`);
+      if (error instanceof BoltError) throw this.#refuse(`${etcdStorePath(this.#snap)}: ${error.message}`);
       const isUndecodable = [AssertionError, RangeError, SyntaxError, z.ZodError].some((type) => error instanceof type);
       throw isUndecodable ? this.#refuse("a record in its WAL or store is corrupt") : error;
     }
@@ -142,7 +142,7 @@ export class EtcdMember implements Disposable {
 }
 
 /** Changes when the file is written or replaced. */
-function versionOf(file: string): string {
+function fileVersionOf(file: string): string {
   const { ino, size, mtimeNs } = statSync(file, { bigint: true });
   return `${ino} ${size} ${mtimeNs}`;
 }
@@ -152,7 +152,7 @@ function membersOf(
   parts: { readonly snap: string; readonly store: BoltFile },
 ): ReadonlyMap<bigint, readonly string[]> {
   const members = new Members(baseMembership(log, parts), parts.store);
-  for (const entry of log.entries()) if (entry.type === "membership") members.change(entry);
+  for (const entry of log.entries()) if (entry.type === "membership") members.applyChange(entry);
   return members.peerUrls;
 }
 
@@ -175,11 +175,11 @@ function baseMembership(
   const snapshot = readEtcdMembership(snap, log);
   const index = appliedIndexOf(store);
   if ((snapshot?.index ?? 0) + 1 >= (log.firstIndex ?? index + 1)) return snapshot;
-  return { index, members: Array.from(store.rows("members"), ([id]) => memberIdIn(id)) };
+  return { index, members: Array.from(store.rows("members"), ([id]) => decodeMemberId(id)) };
 }
 
 /** The key of a member's row is its id in hexadecimal. */
-function memberIdIn(key: Uint8Array): bigint {
+function decodeMemberId(key: Uint8Array): bigint {
   return BigInt(`0x${Buffer.from(key)}`);
 }
 
@@ -188,21 +188,21 @@ const memberSchema = z.object({ peerURLs: z.array(z.string()).default([]) });
 /** The members with their peer URLs. */
 class Members {
   readonly peerUrls = new Map<bigint, readonly string[]>();
-  readonly #since: number;
+  readonly #snapshotIndex: number;
   readonly #appliedIndex: number;
   readonly #storedIds: ReadonlySet<bigint>;
 
   /** The store also lists members of earlier clusters. The snapshot says which ones are current. */
   constructor(membership: EtcdMembership | undefined, store: BoltFile) {
-    this.#since = membership?.index ?? 0;
+    this.#snapshotIndex = membership?.index ?? 0;
     this.#appliedIndex = appliedIndexOf(store);
-    this.#storedIds = new Set(Array.from(store.rows("members"), ([id]) => memberIdIn(id)));
+    this.#storedIds = new Set(Array.from(store.rows("members"), ([id]) => decodeMemberId(id)));
     for (const id of membership?.members ?? []) this.peerUrls.set(id, []);
-    for (const [id, member] of store.rows("members")) this.#locate(memberIdIn(id), member);
+    for (const [id, member] of store.rows("members")) this.#updatePeerUrls(decodeMemberId(id), member);
   }
 
   /** Changes from before the snapshot contribute only the members' URLs. */
-  change({ index, data }: EtcdEntry): void {
+  applyChange({ index, data }: EtcdEntry): void {
     const fields = new MessageReader(data);
     let [type, id, member] = [0, 0n, new Uint8Array(0) as Uint8Array];
     for (let field = fields.next(); field !== 0; field = fields.next()) {
@@ -211,12 +211,12 @@ class Members {
       else if (field === 4) member = fields.bytes();
       else fields.skip();
     }
-    if (index > this.#since) {
+    if (index > this.#snapshotIndex) {
       if (type === REMOVE) this.peerUrls.delete(id);
       else if (type !== UPDATE && !this.peerUrls.has(id) && this.#isAccepted(index, id, member))
         this.peerUrls.set(id, []);
     }
-    this.#locate(id, member);
+    this.#updatePeerUrls(id, member);
   }
 
   /**
@@ -227,17 +227,17 @@ class Members {
     if (this.#storedIds.has(id)) return true;
     if (index <= this.#appliedIndex) return false;
     const usedUrls = [...this.peerUrls.values()].flat();
-    return !peerUrlsIn(member).some((url) => usedUrls.includes(url));
+    return !decodePeerUrls(member).some((url) => usedUrls.includes(url));
   }
 
-  #locate(id: bigint, member: Uint8Array): void {
+  #updatePeerUrls(id: bigint, member: Uint8Array): void {
     if (!this.peerUrls.has(id)) return;
-    const urls = peerUrlsIn(member);
+    const urls = decodePeerUrls(member);
     if (urls.length > 0) this.peerUrls.set(id, urls);
   }
 }
 
-function peerUrlsIn(member: Uint8Array): readonly string[] {
+function decodePeerUrls(member: Uint8Array): readonly string[] {
   return member.length === 0 ? [] : memberSchema.parse(JSON.parse(Buffer.from(member).toString())).peerURLs;
 }
 

@@ -2,7 +2,7 @@
 
 import { messageOf } from "../../base/index.ts";
 import { type EngineDirectory, systemClock } from "../../db/adapters/index.ts";
-import { AuthState, bucketsOf } from "../../db/auth/index.ts";
+import { AuthState, authBucketsOf } from "../../db/auth/index.ts";
 import { backupTimeOf, notedClock, offlineReplica, replayLog } from "../../db/member/index.ts";
 import { type Backup, type BackupTime, Store } from "../../db/mvcc/index.ts";
 import { type Replica, withAllCommitted } from "../../db/replica/index.ts";
@@ -56,9 +56,9 @@ async function readBackup<Result>(
   const layout = dataLayout(config);
   const identity = readIdentity(layout.identity);
   if (identity === undefined) throw new ServerConfigError(`--data-dir ${config.dataDir} holds no member`);
-  await using parts = new AsyncDisposableStack();
+  await using resources = new AsyncDisposableStack();
   const lock = await lockDataForReading(layout);
-  parts.defer(() => lock.release());
+  resources.defer(() => lock.release());
   const time = backupTimeOf(notedClock(readNotes(layout), systemClock), systemClock);
   // The store has no rollback. After an entry has failed halfway, the files are opened again, and replayed without it.
   for (let unapplied: UnappliedEntries | undefined; ; ) {
@@ -99,7 +99,7 @@ function backupOf(
   { clusterId }: MemberIdentity,
   time: BackupTime | undefined,
 ): Omit<OfflineBackup, "term" | "logError" | "unapplied"> {
-  const backup = store.backup(bucketsOf(new AuthState(store)), clusterId, time);
+  const backup = store.backup(authBucketsOf(new AuthState(store)), clusterId, time);
   return { ...backup, revision: store.revision, keys: store.liveKeys, index: store.appliedIndex };
 }
 

@@ -52,13 +52,13 @@ export function readEtcdLog(directory: string): EtcdLog | undefined {
   let membership: EtcdMembership | undefined;
   let [snapshot, commitIndex] = [{ term: 0, index: 0 }, 0];
   for (const { type, data } of recordsOf(segments)) {
-    if (type === METADATA) memberId ??= BigInt.asUintN(64, int64In(data, 1));
-    else if (type === ENTRY) firstIndex ??= entryIn(data).index;
-    else if (type === STATE) commitIndex = Number(int64In(data, 3));
+    if (type === METADATA) memberId ??= BigInt.asUintN(64, readInt64Field(data, 1));
+    else if (type === ENTRY) firstIndex ??= decodeEntry(data).index;
+    else if (type === STATE) commitIndex = Number(readInt64Field(data, 3));
     else if (type === SNAPSHOT) {
-      membership = newerOf(membership, membershipIn(data));
-      const index = Number(int64In(data, 1));
-      if (index > snapshot.index) snapshot = { term: Number(int64In(data, 2)), index };
+      membership = newerOf(membership, decodeMembership(data));
+      const index = Number(readInt64Field(data, 1));
+      if (index > snapshot.index) snapshot = { term: Number(readInt64Field(data, 2)), index };
     }
   }
   if (memberId === undefined) return undefined;
@@ -67,7 +67,7 @@ export function readEtcdLog(directory: string): EtcdLog | undefined {
 }
 
 /** A field of a message that is a 64-bit integer; 0 if it is missing. */
-export function int64In(message: Uint8Array, number: number): bigint {
+export function readInt64Field(message: Uint8Array, number: number): bigint {
   const fields = new MessageReader(message);
   for (let field = fields.next(); field !== 0; field = fields.next()) {
     if (field === number) return fields.int64();
@@ -77,10 +77,10 @@ export function int64In(message: Uint8Array, number: number): bigint {
 }
 
 function* entriesOf(segments: readonly string[]): Generator<EtcdEntry, void, undefined> {
-  for (const { type, data } of recordsOf(segments)) if (type === ENTRY) yield entryIn(data);
+  for (const { type, data } of recordsOf(segments)) if (type === ENTRY) yield decodeEntry(data);
 }
 
-function entryIn(record: Uint8Array): EtcdEntry {
+function decodeEntry(record: Uint8Array): EtcdEntry {
   const fields = new MessageReader(record);
   let [term, index, kind, data] = [0, 0, 0, new Uint8Array(0) as Uint8Array];
   for (let field = fields.next(); field !== 0; field = fields.next()) {
@@ -109,7 +109,7 @@ function* recordsOf(segments: readonly string[]): Generator<EtcdRecord, void, un
       const padding = (bytes[at + 7] ?? 0) & 7;
       const start = at + 8;
       if (length === 0 || start + length > bytes.length) break;
-      const record = recordIn(bytes.subarray(start, start + length));
+      const record = decodeRecord(bytes.subarray(start, start + length));
       if (record.type === CHECKSUM) checksum = record.checksum;
       else checksum = crc32c(record.data, { before: checksum });
       if (checksum !== record.checksum) break;
@@ -119,7 +119,7 @@ function* recordsOf(segments: readonly string[]): Generator<EtcdRecord, void, un
   }
 }
 
-function recordIn(bytes: Uint8Array): EtcdRecord & { readonly checksum: number } {
+function decodeRecord(bytes: Uint8Array): EtcdRecord & { readonly checksum: number } {
   const fields = new MessageReader(bytes);
   let [type, checksum, data] = [0, 0, new Uint8Array(0) as Uint8Array];
   for (let field = fields.next(); field !== 0; field = fields.next()) {
@@ -148,9 +148,9 @@ function newerOf(one: EtcdMembership | undefined, other: EtcdMembership | undefi
   return (other?.index ?? -1) > (one?.index ?? -1) ? other : one;
 }
 
-function membershipIn(snapshotRecord: Uint8Array): EtcdMembership | undefined {
-  const members = membersIn(fieldIn(snapshotRecord, 3));
-  return members.length === 0 ? undefined : { index: Number(int64In(snapshotRecord, 1)), members };
+function decodeMembership(snapshotRecord: Uint8Array): EtcdMembership | undefined {
+  const members = decodeMembers(readBytesField(snapshotRecord, 3));
+  return members.length === 0 ? undefined : { index: Number(readInt64Field(snapshotRecord, 1)), members };
 }
 
 function readSnapFile(directory: string): EtcdMembership | undefined {
@@ -159,11 +159,11 @@ function readSnapFile(directory: string): EtcdMembership | undefined {
     .sort()
     .at(-1);
   if (newest === undefined) return undefined;
-  const snapshot = fieldIn(readFileSync(path.join(directory, newest)), 2);
-  const metadata = new MessageReader(fieldIn(snapshot, 2));
+  const snapshot = readBytesField(readFileSync(path.join(directory, newest)), 2);
+  const metadata = new MessageReader(readBytesField(snapshot, 2));
   let [index, members] = [0, [] as readonly bigint[]];
   for (let field = metadata.next(); field !== 0; field = metadata.next()) {
-    if (field === 1) members = membersIn(metadata.bytes());
+    if (field === 1) members = decodeMembers(metadata.bytes());
     else if (field === 2) index = metadata.number();
     else metadata.skip();
   }
@@ -171,7 +171,7 @@ function readSnapFile(directory: string): EtcdMembership | undefined {
 }
 
 /** Returns the voters and learners, including both halves of a joint configuration. */
-function membersIn(configuration: Uint8Array): readonly bigint[] {
+function decodeMembers(configuration: Uint8Array): readonly bigint[] {
   const fields = new MessageReader(configuration);
   const members = new Set<bigint>();
   for (let field = fields.next(); field !== 0; field = fields.next()) {
@@ -182,7 +182,7 @@ function membersIn(configuration: Uint8Array): readonly bigint[] {
 }
 
 /** A field that is a byte string; empty if it is missing. */
-function fieldIn(message: Uint8Array, number: number): Uint8Array {
+function readBytesField(message: Uint8Array, number: number): Uint8Array {
   const fields = new MessageReader(message);
   for (let field = fields.next(); field !== 0; field = fields.next()) {
     if (field === number) return fields.bytes();

@@ -17,7 +17,7 @@ import {
   type MemberIdentity,
   MemberRecord,
   readIdentity,
-  unstarted,
+  unstartedMember,
 } from "../identity/index.ts";
 import type { Logger } from "../log/log.ts";
 import type { AskPeers } from "../peers/index.ts";
@@ -27,10 +27,10 @@ import { startError } from "../storage/errors.ts";
 import {
   EtcdMember,
   etcdDirectoriesOf,
-  etcdStoreIn,
-  GIVE_WAL_DIR,
+  etcdStorePath,
   IN_USE_BY_ETCD,
   isEtcdRunning,
+  WAL_DIR_ADVICE,
 } from "./etcd-member.ts";
 import { fillDirectory } from "./restore.ts";
 import { etcdSegments, isEtcdWalFile } from "./restore-etcd-log.ts";
@@ -57,7 +57,7 @@ export async function importEtcdData(config: ServerConfig, options: ImportOption
   if (existsSync(layout.identity)) return retireLeftovers(config, options);
   unblockEtcd(layout); // after an interrupted import, the directory is still etcd's
   const directories = etcdDirectoriesOf(layout);
-  if (!existsSync(etcdStoreIn(directories.snap))) return;
+  if (!existsSync(etcdStorePath(directories.snap))) return;
   options.onWaiting();
   log.info({ dataDir: config.dataDir }, "opening the data of an etcd member");
   const imported = await copyStore(config, options);
@@ -72,7 +72,7 @@ async function copyStore(
 ): Promise<{ readonly member: string; readonly revision: number; readonly keys: number }> {
   const refuse = (why: string): ServerConfigError =>
     new ServerConfigError(`--data-dir ${dataDir} contains etcd data that can't be opened: ${why}`);
-  using etcd = new EtcdMember(etcdDirectoriesOf(layout), { refuse, withoutLog: GIVE_WAL_DIR });
+  using etcd = new EtcdMember(etcdDirectoriesOf(layout), { refuse, missingWalAdvice: WAL_DIR_ADVICE });
   const identity = identityOf(etcd, refuse);
   for (const remote of await askOthers(identity, ask)) requireNeverStarted(identity, remote);
   removePartialImport(layout);
@@ -109,7 +109,7 @@ function identityOf(etcd: EtcdMember, refuse: (why: string) => Error): MemberIde
   return {
     clusterId: deriveClusterId([...peerUrls.keys()], origin),
     memberId,
-    firstMembers: Array.from(peerUrls, ([id, urls]) => unstarted({ id, peerUrls: urls })),
+    firstMembers: Array.from(peerUrls, ([id, urls]) => unstartedMember({ id, peerUrls: urls })),
     foundMembers: [],
     logCreated: true,
     removed: false,
@@ -135,8 +135,8 @@ function retireLeftovers({ dataDir }: ServerConfig, { layout, log }: ImportOptio
 function hasEtcdWritten(layout: DataLayout): boolean {
   if (etcdSegments(layout.wal).length === 0) return false; // etcd accepts no write without its log
   const refuse = (why: string): Error => new ServerConfigError(why);
-  using etcd = new EtcdMember(etcdDirectoriesOf(layout), { refuse, withoutLog: GIVE_WAL_DIR });
-  return etcd.tail.isUnapplied || etcd.contentHash() !== readIdentity(layout.identity)?.backup;
+  using etcd = new EtcdMember(etcdDirectoriesOf(layout), { refuse, missingWalAdvice: WAL_DIR_ADVICE });
+  return etcd.tail.hasUnappliedChanges || etcd.contentHash() !== readIdentity(layout.identity)?.backup;
 }
 
 /** Removes the files of a failed or interrupted import. */

@@ -10,7 +10,7 @@ import { MemoryEngine, Store } from "../../db/mvcc/index.ts";
 import { FIRST_ENGINE } from "../../db/replica/index.ts";
 import { loadConfig, type ServerConfig } from "../config/server-config.ts";
 import { dataLayout } from "../identity/index.ts";
-import { type Restored, type RestoreOptions, restoreSnapshot } from "./restore.ts";
+import { type RestoreOptions, type RestoreResult, restoreSnapshot } from "./restore.ts";
 
 /** The pages of a backup with these keys, without the checksum. */
 function pagesWith(...keys: string[]): Buffer {
@@ -42,7 +42,7 @@ function restore(directory: string, name: keyof typeof PEERS, backup: Buffer, op
 test("restored members share a cluster ID only if they use the same backup and revision bump", async () => {
   const directory = temporaryDirectory();
   const [one, other] = [withHash(pagesWith("a")), withHash(pagesWith("a", "b"))];
-  const clusterOf = async (restored: Promise<Restored>): Promise<bigint> => (await restored).identity.clusterId;
+  const clusterOf = async (restored: Promise<RestoreResult>): Promise<bigint> => (await restored).identity.clusterId;
   const first = await clusterOf(restore(directory, "a", one));
   assert.equal(await clusterOf(restore(directory, "b", one)), first);
   assert.notEqual(await clusterOf(restore(directory, "b", other)), first);

@@ -5,7 +5,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { closeSync, existsSync, fstatSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import path from "node:path";
 import { pino } from "pino";
-import { AssertionError, finish, messageOf } from "../../base/index.ts";
+import { AssertionError, messageOf, runAllSteps } from "../../base/index.ts";
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
 import { type DiskEngine, EngineDirectory, NodeDisk, replaceFile } from "../../db/adapters/index.ts";
 import { restoreUsers } from "../../db/auth/index.ts";
@@ -34,7 +34,7 @@ import {
   MemberRecord,
   requireUnused,
 } from "../identity/index.ts";
-import { askBy } from "../peers/index.ts";
+import { createPeerQuery } from "../peers/index.ts";
 import { explainTooLarge, memoryBudget } from "../process/memory-limit.ts";
 import { askOthers, firstIdentity, requireSelf } from "../start/bootstrap.ts";
 import { requireNeverStarted } from "../start/data-loss.ts";
@@ -43,14 +43,14 @@ import { Security } from "../tls/index.ts";
 import { type BackupFile, hashOf, openBackup, openFile, readAt } from "./backup-file.ts";
 import type { EtcdMember } from "./etcd-member.ts";
 import { spaceCheckFor } from "./restore-space.ts";
-import { leaveNote, removeNote } from "./retire-etcd.ts";
+import { removeMigrationNote, writeMigrationNote } from "./retire-etcd.ts";
 import { openEtcdSource } from "./stopped-member.ts";
 
 const FIRST_SEGMENT_BYTES = 16 * 1024 * 1024;
 /** Marks an unfinished restore, whose files the next restore may delete. It contains the path of the WAL directory. */
 const UNFINISHED_FILE = "restoring";
 
-export interface Restored {
+export interface RestoreResult {
   readonly identity: MemberIdentity;
   readonly revision: number;
   readonly keys: number;
@@ -84,7 +84,7 @@ export async function restoreSnapshot(
   source: string,
   config: ServerConfig,
   options: RestoreOptions = {},
-): Promise<Restored> {
+): Promise<RestoreResult> {
   if (config.initialClusterState !== "new")
     throw new ServerConfigError(
       "a backup can only be restored into a new cluster: --initial-cluster-state must be new",
@@ -103,33 +103,33 @@ export async function restoreSnapshot(
   }
 }
 
-async function restore(backup: RestoreSource, config: ServerConfig, options: RestoreOptions): Promise<Restored> {
+async function restore(backup: RestoreSource, config: ServerConfig, options: RestoreOptions): Promise<RestoreResult> {
   const layout = dataLayout(config);
-  const mark = path.join(layout.member, UNFINISHED_FILE);
+  const markerFile = path.join(layout.member, UNFINISHED_FILE);
   const discard = (): void => {
     for (const directory of [layout.store, layout.wal]) emptyDirectory(directory);
-    removeNote(layout);
-    for (const file of [path.join(layout.member, CLOCK_NOTE), mark]) rmSync(file, { force: true });
+    removeMigrationNote(layout);
+    for (const file of [path.join(layout.member, CLOCK_NOTE), markerFile]) rmSync(file, { force: true });
   };
   const lock = await lockData(layout);
   try {
     if (existsSync(layout.identity))
       throw new ServerConfigError(`${config.dataDir} already has the data of a member; choose a new directory`);
-    if (existsSync(mark) && readFileSync(mark, "utf8") === layout.wal) discard();
+    if (existsSync(markerFile) && readFileSync(markerFile, "utf8") === layout.wal) discard();
     requireUnused(config, layout);
     await requireSelf(config);
-    const first = firstIdentity(config, originOf(backup, options));
-    const identity = { ...first, restoreToken: config.initialClusterToken, logCreated: true };
+    const initialIdentity = firstIdentity(config, originHashOf(backup, options));
+    const identity = { ...initialIdentity, restoreToken: config.initialClusterToken, logCreated: true };
     await requireNeverJoined(identity, config);
     try {
-      NODE_FILES.write(mark, layout.wal);
+      NODE_FILES.write(markerFile, layout.wal);
       const { revision, keys } = await fillDirectory(layout, { identity, backup, options });
       if (backup.etcd !== undefined) {
         backup.etcd.requireUnchanged();
-        leaveNote(layout);
+        writeMigrationNote(layout);
       }
       MemberRecord.create(layout.identity, identity); // written last, because it commits the restore
-      rmSync(mark);
+      rmSync(markerFile);
       return { identity, revision, keys };
     } catch (error) {
       discard();
@@ -142,31 +142,32 @@ async function restore(backup: RestoreSource, config: ServerConfig, options: Res
 
 /** Throws ServerConfigError if a restore was interrupted. Called at startup, with the directory lock held. */
 export function requireFinishedRestore({ member, identity }: DataLayout): void {
-  const mark = path.join(member, UNFINISHED_FILE);
-  if (!existsSync(mark)) return;
+  const markerFile = path.join(member, UNFINISHED_FILE);
+  if (!existsSync(markerFile)) return;
   if (!existsSync(identity))
     throw new ServerConfigError(`a restore into ${member} was interrupted; repeat it, or delete that directory`);
-  rmSync(mark);
+  rmSync(markerFile);
 }
 
 /** Throws ServerConfigError if a running peer reports that the member being restored has already started before. */
 async function requireNeverJoined(identity: MemberIdentity, config: ServerConfig): Promise<void> {
   const security = await Security.open(config, pino({ enabled: false }));
   try {
-    for (const remote of await askOthers(identity, askBy(security.peers))) requireNeverStarted(identity, remote);
+    for (const remote of await askOthers(identity, createPeerQuery(security.peers)))
+      requireNeverStarted(identity, remote);
   } finally {
     security.close();
   }
 }
 
 /** Distinguishes the clusters of different backups. The same backup with another revision counts as a different one. */
-function originOf(backup: RestoreSource, { bumpRevision = 0 }: RestoreOptions): string {
+function originHashOf(backup: RestoreSource, { bumpRevision = 0 }: RestoreOptions): string {
   const hash = backup.hash ?? hashOf(backup);
   if (bumpRevision === 0) return hash.toString("hex");
   return createHash("sha256").update(hash).update(`bump-revision ${bumpRevision}`).digest("hex");
 }
 
-interface FillParts {
+interface FillOptions {
   readonly identity: MemberIdentity;
   readonly backup: BackupFile;
   readonly options: RestoreOptions;
@@ -180,7 +181,7 @@ interface FillParts {
  */
 export async function fillDirectory(
   layout: DataLayout,
-  parts: FillParts,
+  parts: FillOptions,
 ): Promise<{ readonly revision: number; readonly keys: number }> {
   const { identity } = parts;
   const failure = Promise.withResolvers<never>();
@@ -209,7 +210,7 @@ export async function fillDirectory(
 async function fillStore(
   engines: EngineDirectory,
   layout: DataLayout,
-  { backup, options, logBytes = FIRST_SEGMENT_BYTES }: FillParts,
+  { backup, options, logBytes = FIRST_SEGMENT_BYTES }: FillOptions,
 ): Promise<{ readonly store: Store; readonly time: BackupTime | undefined }> {
   const { file, descriptor, totalBytes } = backup;
   const { progress = () => undefined, bumpRevision = 0 } = options;
@@ -245,7 +246,7 @@ async function fillStore(
 
 function openStore(engine: DiskEngine, file: string): Store {
   try {
-    return finish(openingStore(engine, memoryBudget().capacityBytes));
+    return runAllSteps(openingStore(engine, memoryBudget().capacityBytes));
   } catch (error) {
     if (error instanceof StoreTooLargeError) throw cannotRestore(file, explainTooLarge(error));
     throw cannotRestore(file, messageOf(error));
@@ -285,6 +286,6 @@ function emptyDirectory(directory: string): void {
     rmSync(path.join(directory, name), { recursive: true, force: true });
 }
 
-function cannotRestore(file: string, fault: string): ServerConfigError {
-  return new ServerConfigError(`cannot restore ${file}: ${fault}`);
+function cannotRestore(file: string, reason: string): ServerConfigError {
+  return new ServerConfigError(`cannot restore ${file}: ${reason}`);
 }

@@ -20,19 +20,19 @@ const NOTE = "This directory was migrated to Keelson. This file keeps etcd from 
 
 /** Durably keeps etcd from starting, in one step. */
 export function blockEtcd(layout: DataLayout): void {
-  const blocker = blockerOf(layout);
+  const blocker = blockerPath(layout);
   if (!isDirectory(blocker)) rmSync(blocker, { force: true }); // a killed etcd may have left its file
   NODE_FILES.makeDirectory(blocker);
 }
 
 /** Undoes `blockEtcd`. */
 export function unblockEtcd(layout: DataLayout): void {
-  if (isDirectory(blockerOf(layout))) rmSync(blockerOf(layout), { recursive: true });
+  if (isDirectory(blockerPath(layout))) rmSync(blockerPath(layout), { recursive: true });
 }
 
 /** Whether `retireEtcdFiles` has work to do. */
 export function hasEtcdFiles(layout: DataLayout): boolean {
-  return [etcdDirectoriesOf(layout).snap, blockerOf(layout)].some(isDirectory) || etcdLogIn(layout).length > 0;
+  return [etcdDirectoriesOf(layout).snap, blockerPath(layout)].some(isDirectory) || listEtcdWalFiles(layout).length > 0;
 }
 
 /**
@@ -43,7 +43,7 @@ export function retireEtcdFiles(layout: DataLayout, log: Logger): void {
   try {
     blockEtcd(layout);
     const moved = { log: moveLog(layout), store: moveStore(layout) };
-    leaveNote(layout);
+    writeMigrationNote(layout);
     unblockEtcd(layout);
     log.info(moved, "moved etcd's files aside; etcd now refuses this directory");
   } catch (error) {
@@ -56,48 +56,48 @@ export function retireEtcdFiles(layout: DataLayout, log: Logger): void {
 }
 
 /** Durably keeps etcd out of a directory that has no member/snap. */
-export function leaveNote(layout: DataLayout): void {
+export function writeMigrationNote(layout: DataLayout): void {
   NODE_FILES.write(etcdDirectoriesOf(layout).snap, NOTE);
   NODE_FILES.sync(layout.member);
 }
 
-/** Undoes `leaveNote`. */
-export function removeNote(layout: DataLayout): void {
+/** Undoes `writeMigrationNote`. */
+export function removeMigrationNote(layout: DataLayout): void {
   const { snap } = etcdDirectoriesOf(layout);
   if (!isDirectory(snap)) rmSync(snap, { force: true });
 }
 
 /** Moves etcd's WAL, and returns its new location, or undefined if there was nothing to move. */
 function moveLog(layout: DataLayout): string | undefined {
-  const names = etcdLogIn(layout);
+  const names = listEtcdWalFiles(layout);
   if (names.length === 0) return undefined;
-  const aside = path.join(layout.wal, "etcd");
-  NODE_FILES.makeDirectory(aside);
-  for (const name of names) NODE_FILES.rename(path.join(layout.wal, name), path.join(aside, name));
-  for (const directory of [aside, layout.wal]) NODE_FILES.sync(directory);
-  return aside;
+  const target = path.join(layout.wal, "etcd");
+  NODE_FILES.makeDirectory(target);
+  for (const name of names) NODE_FILES.rename(path.join(layout.wal, name), path.join(target, name));
+  for (const directory of [target, layout.wal]) NODE_FILES.sync(directory);
+  return target;
 }
 
 /** Like `moveLog`, for the store. The target name may be taken, because a blocked etcd can recreate member/snap. */
 function moveStore(layout: DataLayout): string | undefined {
   const { snap } = etcdDirectoriesOf(layout);
   if (!isDirectory(snap)) return undefined;
-  let aside = `${snap}.etcd`;
-  for (let n = 2; existsSync(aside); n++) aside = `${snap}.etcd-${n}`;
-  NODE_FILES.rename(snap, aside);
-  return aside;
+  let target = `${snap}.etcd`;
+  for (let n = 2; existsSync(target); n++) target = `${snap}.etcd-${n}`;
+  NODE_FILES.rename(snap, target);
+  return target;
 }
 
 /**
  * Returns the names of etcd's WAL files. Returns none if the directory has no Keelson files, because --wal-dir then
  * points to the wrong directory.
  */
-function etcdLogIn({ wal }: DataLayout): readonly string[] {
+function listEtcdWalFiles({ wal }: DataLayout): readonly string[] {
   const names = isDirectory(wal) ? readdirSync(wal).filter(isData) : [];
   return names.every(isEtcdWalFile) ? [] : names.filter(isEtcdWalFile);
 }
 
-function blockerOf({ member }: DataLayout): string {
+function blockerPath({ member }: DataLayout): string {
   return path.join(member, ".touch");
 }
 

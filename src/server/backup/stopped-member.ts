@@ -4,7 +4,7 @@ import path from "node:path";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { dataLayout } from "../identity/index.ts";
-import { EtcdMember, etcdDirectoriesOf, etcdStoreIn, GIVE_WAL_DIR } from "./etcd-member.ts";
+import { EtcdMember, etcdDirectoriesOf, etcdStorePath, WAL_DIR_ADVICE } from "./etcd-member.ts";
 import { withOfflineBackup } from "./offline-backup.ts";
 
 /** How recent a member's data is. To find the most recent member, compare by term, then revision, then index. */
@@ -28,17 +28,17 @@ export async function readPosition(config: ServerConfig): Promise<MemberPosition
         throw refuse(`entry ${unapplied.from} of its log cannot be applied (${unapplied.reason})`);
       return { term, index, revision };
     });
-  const member = etcdMemberIn(config.dataDir);
+  const member = findEtcdMemberDir(config.dataDir);
   if (member === undefined) throw refuse("it is not the data directory of a member");
   const wal = config.walDir ?? path.join(member, "wal");
-  using etcd = new EtcdMember(etcdDirectoriesOf({ member, wal }), { refuse, withoutLog: GIVE_WAL_DIR });
+  using etcd = new EtcdMember(etcdDirectoriesOf({ member, wal }), { refuse, missingWalAdvice: WAL_DIR_ADVICE });
   etcd.requireComplete();
   return { ...etcd.tail.last, revision: etcd.revision() };
 }
 
 /** Whether `directory` is a Keelson or etcd data directory, or its (possibly renamed) `member` subdirectory. */
 export function holdsMember(directory: string): boolean {
-  return etcdMemberIn(directory) !== undefined || isKeelsonDirectory(directory);
+  return findEtcdMemberDir(directory) !== undefined || isKeelsonDirectory(directory);
 }
 
 /**
@@ -50,10 +50,13 @@ export function openEtcdSource(directory: string, refuse: (why: string) => Error
     throw refuse(
       "it is the directory of a Keelson member; restore the file that keelson snapshot save --data-dir writes",
     );
-  const member = etcdMemberIn(directory);
+  const member = findEtcdMemberDir(directory);
   if (member === undefined) throw refuse("it is not the data directory of an etcd member");
-  const withoutLog = "if etcd had a --wal-dir, move that directory there";
-  const etcd = new EtcdMember(etcdDirectoriesOf({ member, wal: path.join(member, "wal") }), { refuse, withoutLog });
+  const missingWalAdvice = "if etcd had a --wal-dir, move that directory there";
+  const etcd = new EtcdMember(etcdDirectoriesOf({ member, wal: path.join(member, "wal") }), {
+    refuse,
+    missingWalAdvice,
+  });
   try {
     etcd.requireComplete();
     return etcd;
@@ -64,17 +67,17 @@ export function openEtcdSource(directory: string, refuse: (why: string) => Error
 }
 
 /** The folder that has etcd's store. */
-function etcdMemberIn(directory: string): string | undefined {
+function findEtcdMemberDir(directory: string): string | undefined {
   if (isKeelsonDirectory(directory)) return undefined;
-  return foldersOf(directory).find((member) => existsSync(etcdStoreIn(path.join(member, "snap"))));
+  return memberDirCandidates(directory).find((member) => existsSync(etcdStorePath(path.join(member, "snap"))));
 }
 
 function isKeelsonDirectory(directory: string): boolean {
   const { identity } = dataLayout({ dataDir: directory, walDir: undefined });
-  return foldersOf(directory).some((member) => existsSync(path.join(member, path.basename(identity))));
+  return memberDirCandidates(directory).some((member) => existsSync(path.join(member, path.basename(identity))));
 }
 
 /** Returns the possible locations of the `member` directory. */
-function foldersOf(directory: string): readonly string[] {
+function memberDirCandidates(directory: string): readonly string[] {
   return [path.join(directory, "member"), directory];
 }

@@ -17,7 +17,7 @@ export function authorityFiles(directory: string): CredentialFiles {
 }
 
 /** Returns the paths of a certificate and of the .key file with the same base name. */
-export function filesBeside(certFile: string): CredentialFiles {
+export function certAndKeyFiles(certFile: string): CredentialFiles {
   const { dir, name } = path.parse(certFile);
   return { certFile, keyFile: path.join(dir, `${name}.key`) };
 }

@@ -25,9 +25,9 @@ export function writeCredentials({ cert, key }: CertifiedKey, { certFile, keyFil
 
 /** Replaces a world-readable file atomically: a reader sees the old text or the new one. */
 export function replaceFile(file: string, text: string): void {
-  const draft = `${file}.new`;
-  writeFileSync(draft, text, { mode: 0o644, flush: true });
-  renameSync(draft, file);
+  const tempFile = `${file}.new`;
+  writeFileSync(tempFile, text, { mode: 0o644, flush: true });
+  renameSync(tempFile, file);
 }
 
 function writeNew(file: string, text: string, mode: number): void {

@@ -22,18 +22,18 @@ export function parseCredentials(
   { cert, key }: CertifiedKey,
   owner: "CA's " | "" = "",
 ): { readonly certificate: X509Certificate; readonly privateKey: KeyObject } {
-  const certificate = parsed(`the ${owner}certificate file`, () => certificatesIn(cert)[0]);
-  const privateKey = parsed(`the ${owner}key file`, () => privateKeyIn(key));
+  const certificate = withErrorPrefix(`the ${owner}certificate file`, () => certificatesIn(cert)[0]);
+  const privateKey = withErrorPrefix(`the ${owner}key file`, () => privateKeyIn(key));
   if (certificate.checkPrivateKey(privateKey)) return { certificate, privateKey };
   throw new CertificateError(`the ${owner}key belongs to another certificate`);
 }
 
-function parsed<T>(what: string, parse: () => T): T {
+function withErrorPrefix<T>(prefix: string, parse: () => T): T {
   try {
     return parse();
   } catch (error) {
     throw error instanceof CertificateError
-      ? new CertificateError(`${what} ${error.message}`, { cause: error })
+      ? new CertificateError(`${prefix} ${error.message}`, { cause: error })
       : error;
   }
 }

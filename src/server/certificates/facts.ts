@@ -3,14 +3,14 @@ import {
   type Certificate,
   CertificateError,
   certificatesIn,
+  commonNameOrDn,
   hostListOf,
   isSelfSigned,
   isUsableAs,
-  nameIn,
   parseCertificate,
 } from "../../platform/pki/index.ts";
 
-export interface CertificateFacts {
+export interface CertificateInfo {
   /** The common name; without one, the whole subject. */
   readonly name: string;
   readonly issuer: string;
@@ -27,19 +27,19 @@ export interface CertificateFacts {
 }
 
 /** All certificates of a PEM text, in its order. Throws CertificateError if it has none, or a damaged one. */
-export function certificateFacts(pem: string): readonly CertificateFacts[] {
+export function readCertificateInfo(pem: string): readonly CertificateInfo[] {
   try {
-    return certificatesIn(pem).map(parseCertificate).map(factsOf);
+    return certificatesIn(pem).map(parseCertificate).map(toCertificateInfo);
   } catch (error) {
     throw error instanceof CertificateError ? new CertificateError(`it ${error.message}`, { cause: error }) : error;
   }
 }
 
-function factsOf(certificate: Certificate): CertificateFacts {
+function toCertificateInfo(certificate: Certificate): CertificateInfo {
   const { x509 } = certificate;
   return {
-    name: nameIn(x509.subject),
-    issuer: nameIn(x509.issuer),
+    name: commonNameOrDn(x509.subject),
+    issuer: commonNameOrDn(x509.issuer),
     isSelfSigned: isSelfSigned(certificate),
     hosts: hostListOf(certificate),
     purpose: purposeOf(certificate),
@@ -49,7 +49,7 @@ function factsOf(certificate: Certificate): CertificateFacts {
   };
 }
 
-function purposeOf(certificate: Certificate): CertificateFacts["purpose"] {
+function purposeOf(certificate: Certificate): CertificateInfo["purpose"] {
   if (certificate.x509.ca) return "an authority";
   const isForClients = isUsableAs(certificate, "client");
   if (isUsableAs(certificate, "server")) return isForClients ? "servers and clients" : "servers";

@@ -32,6 +32,6 @@ function asciiName(text: string): string | undefined {
 const LOCAL_HOSTS = ["localhost", "127.0.0.1", "::1"];
 
 /** All hosts for the certificate of the member `name`. */
-export function hostsOfMember(name: string, asked: readonly string[]): readonly string[] {
-  return [...new Set([...asked, ...(isHost(name) ? [name] : []), ...LOCAL_HOSTS])];
+export function hostsOfMember(name: string, requested: readonly string[]): readonly string[] {
+  return [...new Set([...requested, ...(isHost(name) ? [name] : []), ...LOCAL_HOSTS])];
 }

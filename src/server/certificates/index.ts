@@ -3,14 +3,14 @@ export { CertificateError } from "../../platform/pki/index.ts";
 export { ServerConfigError } from "../config/config-error.ts";
 export {
   authorityFiles,
+  certAndKeyFiles,
   credentialFilesIn,
-  filesBeside,
   readCredentials,
   readPemFile,
 } from "./certificate-directory.ts";
 export { type CredentialFiles, replaceFile, writeCredentials } from "./credential-files.ts";
 export type { CertifiedKey } from "./credentials.ts";
-export { type CertificateFacts, certificateFacts } from "./facts.ts";
+export { type CertificateInfo, readCertificateInfo } from "./facts.ts";
 export { hostsOf, hostsOfMember, isHost } from "./host-names.ts";
 export {
   type AuthorityOptions,
@@ -20,7 +20,13 @@ export {
   renewCertificate,
   selfSigned,
 } from "./issue.ts";
-export { extendList, isRevoked, replaceCertificate, revocationListFile, serialNumbersOf } from "./revocation-file.ts";
+export {
+  extendRevocationList,
+  isRevoked,
+  replaceCertificate,
+  revocationListFile,
+  serialNumbersOf,
+} from "./revocation-file.ts";
 export { isIssuedBy, type RevocationOptions, revokeCertificates } from "./revoke.ts";
 export { DAY_MS } from "./signature.ts";
 export { loadTrustedPemWriter, type TrustedPemWriter } from "./trusted-pem.ts";

@@ -80,7 +80,7 @@ export async function renewCertificate(
     subject,
     privateKey,
     days: days ?? Math.max(1, Math.floor((notAfter.getTime() - notBefore.getTime()) / DAY_MS)),
-    extensions: extensions.filter((one) => !(one instanceof x509.AuthorityKeyIdentifierExtension)),
+    extensions: extensions.filter((extension) => !(extension instanceof x509.AuthorityKeyIdentifierExtension)),
   };
   const issuer = isOwnIssuer || authority === undefined ? undefined : issuerOf(x509, authority);
   const [, ...chain] = certificatesIn(old.cert);

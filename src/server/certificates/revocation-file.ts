@@ -17,7 +17,7 @@ import {
 import { readPemFile } from "./certificate-directory.ts";
 import { replaceFile } from "./credential-files.ts";
 import type { CertifiedKey } from "./credentials.ts";
-import { certificateFacts } from "./facts.ts";
+import { readCertificateInfo } from "./facts.ts";
 import { isIssuedBy, revokeCertificates } from "./revoke.ts";
 
 export function revocationListFile(directory: string): string {
@@ -25,14 +25,14 @@ export function revocationListFile(directory: string): string {
 }
 
 /** Adds serial numbers to a revocation list, creating it if needed. Returns the total number of entries. */
-export async function extendList(
+export async function extendRevocationList(
   listFile: string,
   { authority, serialNumbers }: { readonly authority: CertifiedKey; readonly serialNumbers: readonly string[] },
 ): Promise<number> {
   const before = existsSync(listFile) ? readPemFile(listFile) : undefined;
   const list = await revokeCertificates(authority, { serialNumbers, list: before });
   replaceFile(listFile, list);
-  return listsIn(list).reduce((count, { serialNumbers }) => count + serialNumbers.size, 0);
+  return parseRevocationLists(list).reduce((count, { serialNumbers }) => count + serialNumbers.size, 0);
 }
 
 /**
@@ -41,11 +41,11 @@ export async function extendList(
  */
 export function serialNumbersOf(certFile: string, authority: CertifiedKey): readonly string[] {
   const text = readPemFile(certFile);
-  const [current] = certificateFacts(text);
+  const [current] = readCertificateInfo(text);
   if (current === undefined || !isIssuedBy(text, authority))
     throw new CertificateError("it was signed by a different CA; specify that CA's directory with --dir");
   const replaced = replacedFile(certFile);
-  return [current, ...(existsSync(replaced) ? certificateFacts(readPemFile(replaced)) : [])].map(
+  return [current, ...(existsSync(replaced) ? readCertificateInfo(readPemFile(replaced)) : [])].map(
     ({ serialNumber }) => serialNumber,
   );
 }
@@ -65,15 +65,15 @@ export function replaceCertificate(
  */
 export function isRevoked({ cert }: CertifiedKey, listFile: string): boolean {
   if (!existsSync(listFile)) return false;
-  const lists = listsIn(readPemFile(listFile));
-  const [own, ...chain] = certificatesIn(cert);
-  const certificate = parseCertificate(own);
+  const lists = parseRevocationLists(readPemFile(listFile));
+  const [leaf, ...chain] = certificatesIn(cert);
+  const certificate = parseCertificate(leaf);
   // Skip root CAs: a root's serial number may equal that of a revoked certificate that it issued.
   if (!isSelfSigned(certificate) && listsSerialNumber(lists, certificate)) return true;
   return chain.some((ca) => isRevokedByIssuer(lists, parseCertificate(ca)));
 }
 
-function listsIn(text: string): readonly RevocationList[] {
+function parseRevocationLists(text: string): readonly RevocationList[] {
   try {
     return revocationListsIn(Buffer.from(text, "latin1"));
   } catch (error) {

@@ -6,8 +6,8 @@ import {
   isSelfSigned,
   isSignedBy,
   parseCertificate,
+  parseSerialNumber,
   readPem,
-  serialOf,
 } from "../../platform/pki/index.ts";
 import type { CertifiedKey } from "./credentials.ts";
 import { issuerOf } from "./issue.ts";
@@ -21,7 +21,7 @@ export interface RevocationOptions {
   readonly list?: string | undefined;
 }
 
-const DAMAGED = "it is not a valid revocation list";
+const INVALID_LIST_MESSAGE = "it is not a valid revocation list";
 
 /** OID of the extension cRLNumber. */
 const CRL_NUMBER = "2.5.29.20";
@@ -39,16 +39,19 @@ export async function revokeCertificates(
   const issuer = issuerOf(x509, authority);
   // Only a root CA is checked: an intermediate CA's serial number comes from its parent, so it may equal that of a
   // certificate that it issued.
-  const own = parseCertificate(certificatesIn(authority.cert)[0]);
-  if (isSelfSigned(own) && serialNumbers.some((number) => serialOf(number) === own.serialNumber))
+  const caCertificate = parseCertificate(certificatesIn(authority.cert)[0]);
+  if (
+    isSelfSigned(caCertificate) &&
+    serialNumbers.some((number) => parseSerialNumber(number) === caCertificate.serialNumber)
+  )
     throw new CertificateError("a CA can't revoke itself; create a new CA, and reissue the certificates");
-  const before = list === undefined ? undefined : await parseList(x509, list, authority);
+  const previousList = list === undefined ? undefined : await parseList(x509, list, authority);
   const signingKey = signingKeyOf(issuer.privateKey);
   const { rawData } = await x509.X509CrlGenerator.create({
     issuer: issuer.name,
     nextUpdate: issuer.notAfter,
-    entries: entriesOf(x509, before, serialNumbers),
-    extensions: extensionsOf(x509, issuer, before),
+    entries: mergeEntries(x509, previousList, serialNumbers),
+    extensions: extensionsOf(x509, issuer, previousList),
     signingAlgorithm: { name: signingKey.algorithm.name, hash: "SHA-256" },
     signingKey,
   });
@@ -56,12 +59,16 @@ export async function revokeCertificates(
 }
 
 /** Merges old and new entries. A certificate that is revoked twice keeps its first revocation date. */
-function entriesOf(x509: X509, before: X509Crl | undefined, serialNumbers: readonly string[]): X509CrlEntryParams[] {
+function mergeEntries(
+  x509: X509,
+  previousList: X509Crl | undefined,
+  serialNumbers: readonly string[],
+): X509CrlEntryParams[] {
   const now = new Date();
   const added = serialNumbers.map((serialNumber) => ({ serialNumber, revocationDate: now, reason: undefined }));
   const entries = new Map<bigint, X509CrlEntryParams>();
-  for (const { serialNumber, revocationDate, reason } of [...(before?.entries ?? []), ...added]) {
-    const serial = serialOf(serialNumber);
+  for (const { serialNumber, revocationDate, reason } of [...(previousList?.entries ?? []), ...added]) {
+    const serial = parseSerialNumber(serialNumber);
     // Always set a reason. Otherwise the library writes an empty extension list, which the RFC forbids.
     const entry = { serialNumber, revocationDate, reason: reason ?? x509.X509CrlReason.privilegeWithdrawn };
     if (!entries.has(serial)) entries.set(serial, entry);
@@ -79,10 +86,10 @@ async function parseList(x509: X509, pem: string, { cert }: CertifiedKey): Promi
   try {
     lists = readPem(pem).map(({ der }) => new x509.X509Crl(der));
   } catch (error) {
-    throw new CertificateError(DAMAGED, { cause: error });
+    throw new CertificateError(INVALID_LIST_MESSAGE, { cause: error });
   }
   const [list] = lists;
-  if (list === undefined) throw new CertificateError(DAMAGED);
+  if (list === undefined) throw new CertificateError(INVALID_LIST_MESSAGE);
   if (lists.length > 1)
     throw new CertificateError(`it contains ${lists.length} lists, and only a single one can be extended`);
   if (await list.verify({ publicKey: new x509.X509Certificate(certificatesIn(cert)[0].raw).publicKey })) return list;
@@ -90,8 +97,8 @@ async function parseList(x509: X509, pem: string, { cert }: CertifiedKey): Promi
 }
 
 /** Returns the CRL number and authority key identifier extensions. */
-function extensionsOf(x509: X509, { keyId }: Issuer, before: X509Crl | undefined): Extension[] {
-  const number = before?.getExtension(CRL_NUMBER)?.value;
+function extensionsOf(x509: X509, { keyId }: Issuer, previousList: X509Crl | undefined): Extension[] {
+  const number = previousList?.getExtension(CRL_NUMBER)?.value;
   return [
     new x509.Extension(CRL_NUMBER, false, encodeInteger(number === undefined ? 1n : decodeInteger(number) + 1n)),
     ...(keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]),

@@ -2,7 +2,7 @@
 // --switch.
 import { didYouMean } from "../../base/index.ts";
 import { ServerConfigError } from "./config-error.ts";
-import { flagsLike, isKnownName } from "./known-names.ts";
+import { isKnownName, similarFlags } from "./known-names.ts";
 import { quoted } from "./setting.ts";
 import { isSwitch } from "./unsupported-flags.ts";
 import { parseBool } from "./values.ts";
@@ -10,7 +10,7 @@ import { parseBool } from "./values.ts";
 const FLAG = /^--?([^-=][^=]*)(?:=([\s\S]*))?$/;
 
 /** Maps commonly guessed flag names to the correct flags. */
-const FLAGS_MEANT: ReadonlyMap<string, string> = new Map([
+const SUGGESTED_FLAGS: ReadonlyMap<string, string> = new Map([
   ["port", "listen-client-urls"],
   ["host", "listen-client-urls"],
   ["endpoints", "listen-client-urls"],
@@ -26,20 +26,20 @@ const FLAGS_MEANT: ReadonlyMap<string, string> = new Map([
  * ServerConfigError.
  */
 export function readArguments(words: readonly string[]): ReadonlyMap<string, string> {
-  const given = new Map<string, string>();
+  const values = new Map<string, string>();
   const end = words.at(-1) === "--" ? words.length - 1 : words.length;
-  for (let at = 0; at < end; at++) {
-    const word = words[at] ?? "";
-    const [, name, assigned] = FLAG.exec(word) ?? [];
+  for (let index = 0; index < end; index++) {
+    const word = words[index] ?? "";
+    const [, name, inlineValue] = FLAG.exec(word) ?? [];
     if (name === undefined)
-      throw new ServerConfigError(`${quoted(word)} is not a flag; ${adviceForStrayWord(word, words.slice(0, at))}`);
+      throw new ServerConfigError(`${quoted(word)} is not a flag; ${adviceForStrayWord(word, words.slice(0, index))}`);
     requireKnown(name);
-    if (assigned !== undefined) given.set(name, assigned);
-    else if (isSwitch(name)) given.set(name, "true");
-    else if (at + 1 < words.length) given.set(name, words[++at] ?? "");
+    if (inlineValue !== undefined) values.set(name, inlineValue);
+    else if (isSwitch(name)) values.set(name, "true");
+    else if (index + 1 < words.length) values.set(name, words[++index] ?? "");
     else throw new ServerConfigError(`--${name} needs a value: --${name}=VALUE`);
   }
-  return given;
+  return values;
 }
 
 function requireKnown(name: string): void {
@@ -49,16 +49,16 @@ function requireKnown(name: string): void {
     throw new ServerConfigError(
       `${quoted(`--${name}`)} was passed as a single argument; write --${first}=${rest.join(" ")}`,
     );
-  const meant = FLAGS_MEANT.get(name);
-  const hint = didYouMean((meant === undefined ? flagsLike(name) : [meant]).map((flag) => `--${flag}`));
+  const suggested = SUGGESTED_FLAGS.get(name);
+  const hint = didYouMean((suggested === undefined ? similarFlags(name) : [suggested]).map((flag) => `--${flag}`));
   throw new ServerConfigError(`there is no flag --${name}${hint} (keelson serve --help lists all)`);
 }
 
 /** Advice for a word that is neither a flag nor a flag's value; `before` has the words that precede it. */
 function adviceForStrayWord(word: string, before: readonly string[]): string {
   const [last = "", lastButOne = ""] = before.toReversed();
-  const [, name, assigned] = FLAG.exec(last) ?? [];
-  const isBareFlag = name !== undefined && assigned === undefined;
+  const [, name, inlineValue] = FLAG.exec(last) ?? [];
+  const isBareFlag = name !== undefined && inlineValue === undefined;
   if (/^[\u2010-\u2015\u2212]/.test(word)) return "it begins with a typographic dash: type -- instead";
   if (isBareFlag && isSwitch(name) && (parseBool(word) !== undefined || word === "if-new"))
     return `write ${last}=${word}`;

@@ -4,14 +4,14 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
-import { jwtOf } from "./auth-flags.ts";
+import { jwtOptionsOf } from "./auth-flags.ts";
 
 test("JWT keys are parsed like other PEM files, and errors include the file name", () => {
   const directory = temporaryDirectory();
   const file = path.join(directory, "key.pem");
   const optionsFor = (name: string, content: string | Buffer) => {
     writeFileSync(file, content);
-    return jwtOf(new Map(Object.entries({ "sign-method": "ES256", [name]: file })));
+    return jwtOptionsOf(new Map(Object.entries({ "sign-method": "ES256", [name]: file })));
   };
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const utf16 = Buffer.from(`\ufeff${privateKey.export({ type: "sec1", format: "pem" })}`, "utf16le");

@@ -1,29 +1,31 @@
 // The flags for users' passwords and tokens: etcd's names and meanings.
 import { messageOf, parseDurationMs } from "../../base/index.ts";
-import { JWT_ALGORITHMS, type JwtOptions, jwtKeys } from "../../db/api/index.ts";
+import { JWT_ALGORITHMS, type JwtOptions, parseJwtKeys } from "../../db/api/index.ts";
 import { readCredentialFileSync } from "../../platform/input/index.ts";
 import { CertificateError, pemOf, privateKeyIn, publicKeyIn } from "../../platform/pki/index.ts";
 import { ServerConfigError } from "./config-error.ts";
-import { integerValue, parsed } from "./values.ts";
+import { integerValue, valueParser } from "./values.ts";
 
 const ALLOWED = `simple, or jwt,sign-method=METHOD,priv-key=FILE,pub-key=FILE,ttl=5m, where METHOD is one of ${JWT_ALGORITHMS.join(" ")}`;
 
 /** `simple`, or the options of `jwt` by name. */
-const token = () =>
-  parsed<"simple" | ReadonlyMap<string, string>>(ALLOWED, (text) => {
+const authTokenValue = () =>
+  valueParser<"simple" | ReadonlyMap<string, string>>(ALLOWED, (text) => {
     const [kind, ...options] = text.split(",");
     if (kind === "simple" && options.length === 0) return "simple";
-    const named = new Map(
+    const optionsByName = new Map(
       options.map((option): [string, string] => [option.split("=")[0] ?? "", option.split("=")[1] ?? ""]),
     );
-    const isKnown = [...named.keys()].every((name) => ["sign-method", "priv-key", "pub-key", "ttl"].includes(name));
-    return kind === "jwt" && isKnown && named.size === options.length ? named : undefined;
+    const isKnown = [...optionsByName.keys()].every((name) =>
+      ["sign-method", "priv-key", "pub-key", "ttl"].includes(name),
+    );
+    return kind === "jwt" && isKnown && optionsByName.size === options.length ? optionsByName : undefined;
   });
 
 export const AUTH_FLAGS = {
   "auth-token": {
     group: "security",
-    value: token(),
+    value: authTokenValue(),
     default: "simple",
     help: "authentication token type: simple, or jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m",
   },
@@ -42,21 +44,21 @@ export const AUTH_FLAGS = {
 } as const;
 
 /** Returns the JWT options, or undefined for simple tokens. Throws ServerConfigError if a key is unusable. */
-export function jwtOf(given: "simple" | ReadonlyMap<string, string>): JwtOptions | undefined {
-  if (given === "simple") return undefined;
-  const algorithm = given.get("sign-method") ?? "";
-  const ttlMs = parseDurationMs(given.get("ttl") ?? "5m");
+export function jwtOptionsOf(setting: "simple" | ReadonlyMap<string, string>): JwtOptions | undefined {
+  if (setting === "simple") return undefined;
+  const algorithm = setting.get("sign-method") ?? "";
+  const ttlMs = parseDurationMs(setting.get("ttl") ?? "5m");
   const isAlgorithm = JWT_ALGORITHMS.some((known) => known === algorithm);
   if (!isAlgorithm || ttlMs === undefined || ttlMs === 0)
     throw new ServerConfigError(`--auth-token: allowed: ${ALLOWED}`);
-  const read = (name: string, keyIn: typeof privateKeyIn): Uint8Array | undefined => {
-    const file = given.get(name);
+  const read = (name: string, parseKey: typeof privateKeyIn): Uint8Array | undefined => {
+    const file = setting.get(name);
     if (file === undefined) return undefined;
     // As in etcd, an HMAC secret is used verbatim, including whitespace.
-    return algorithm.startsWith("HS") ? readCredentialFileSync(file) : readKey(file, keyIn);
+    return algorithm.startsWith("HS") ? readCredentialFileSync(file) : readKey(file, parseKey);
   };
   try {
-    const keys = jwtKeys(algorithm, {
+    const keys = parseJwtKeys(algorithm, {
       privateKey: read("priv-key", privateKeyIn),
       publicKey: read("pub-key", publicKeyIn),
     });
@@ -67,9 +69,9 @@ export function jwtOf(given: "simple" | ReadonlyMap<string, string>): JwtOptions
 }
 
 /** The key in a file, as plain PEM. Throws Error with the file's name. */
-function readKey(file: string, keyIn: typeof privateKeyIn): Uint8Array {
+function readKey(file: string, parseKey: typeof privateKeyIn): Uint8Array {
   try {
-    return Buffer.from(pemOf(keyIn(readCredentialFileSync(file))));
+    return Buffer.from(pemOf(parseKey(readCredentialFileSync(file))));
   } catch (error) {
     throw error instanceof CertificateError ? new Error(`${file} ${error.message}`) : error;
   }

@@ -4,7 +4,7 @@ import { InputError } from "../../platform/input/index.ts";
 import { readYamlFile, type YamlEntry, YamlError, type YamlScalar } from "../../platform/input/yaml/index.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { flagKindOf, isFlagName, isNumeric } from "./flags.ts";
-import { flagsLike, isKnownName, KNOWN_NAMES } from "./known-names.ts";
+import { isKnownName, KNOWN_NAMES, similarFlags } from "./known-names.ts";
 import { type GatheredSettings, quoted, type Setting } from "./setting.ts";
 import { currentNameOf, isSwitch } from "./unsupported-flags.ts";
 
@@ -16,7 +16,7 @@ const SECTIONS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Maps the section keys whose flags have a different name. */
-const FLAGS_OF_KEYS: ReadonlyMap<string, string> = new Map([
+const FLAG_BY_KEY: ReadonlyMap<string, string> = new Map([
   ["allowed-cn", "client-cert-allowed-cn"],
   ["allowed-hostname", "client-cert-allowed-hostname"],
   ["peer-allowed-cn", "peer-cert-allowed-cn"],
@@ -28,7 +28,7 @@ interface FlagEntry extends YamlEntry {
   readonly name: string;
 }
 
-interface Reading {
+interface ReadContext {
   readonly file: string;
   readonly warnings: string[];
 }
@@ -38,55 +38,57 @@ interface Reading {
  * ServerConfigError.
  */
 export function readConfigFile(file: string): GatheredSettings {
-  const { entries, warnings } = yamlIn(file);
-  const reading: Reading = {
+  const { entries, warnings } = readConfigYaml(file);
+  const context: ReadContext = {
     file,
     warnings: warnings.map(({ line, problem, effect }) => `${file}, line ${line}: ${problem}; ${effect}`),
   };
   const settings = new Map<string, Setting>();
-  for (const entry of entries.flatMap((one) => flagEntriesOf(one, reading))) {
+  for (const entry of entries.flatMap((one) => flagEntriesOf(one, context))) {
     const { name, line } = entry;
-    const text = textOf(entry, reading);
+    const text = flagValueOf(entry, context);
     if (text === "") continue;
     const earlier = settings.get(name)?.text ?? text;
     if (earlier !== text)
-      reading.warnings.push(`${file}, line ${line}: --${name} is set twice; ${quoted(earlier)} is ignored`);
+      context.warnings.push(`${file}, line ${line}: --${name} is set twice; ${quoted(earlier)} is ignored`);
     settings.set(name, { text, source: `${name} in ${file}` });
   }
-  if (settings.size === 0) reading.warnings.push(`--config-file ${file} is empty: it has no setting with a value`);
-  return { settings, warnings: reading.warnings };
+  if (settings.size === 0) context.warnings.push(`--config-file ${file} is empty: it has no setting with a value`);
+  return { settings, warnings: context.warnings };
 }
 
-function yamlIn(file: string): ReturnType<typeof readYamlFile> {
+function readConfigYaml(file: string): ReturnType<typeof readYamlFile> {
   try {
     return readYamlFile(file);
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
-    const place = error instanceof YamlError ? `${file}, line ${error.line}` : file;
-    throw new ServerConfigError(`cannot read --config-file ${place}: ${error.message}`);
+    const location = error instanceof YamlError ? `${file}, line ${error.line}` : file;
+    throw new ServerConfigError(`cannot read --config-file ${location}: ${error.message}`);
   }
 }
 
 /** The entry's one value, or the items of its list. */
-function scalarsOf({ key, value }: YamlEntry, place: string): readonly YamlScalar[] {
+function scalarsOf({ key, value }: YamlEntry, location: string): readonly YamlScalar[] {
   const items = value.type === "sequence" ? value.items : [value];
   if (items.every((item) => item.type === "scalar")) return items;
-  throw new ServerConfigError(`${place}: ${quoted(key)} must be a string, a number, true or false`);
+  throw new ServerConfigError(`${location}: ${quoted(key)} must be a string, a number, true or false`);
 }
 
 /** Returns the flag that a top-level entry sets, or all flags in the entry if it is a section. */
-function flagEntriesOf(entry: YamlEntry, reading: Reading): readonly FlagEntry[] {
+function flagEntriesOf(entry: YamlEntry, context: ReadContext): readonly FlagEntry[] {
   const { key, line, value } = entry;
-  const place = `${reading.file}, line ${line}`;
+  const location = `${context.file}, line ${line}`;
   const prefix = SECTIONS.get(key);
   if (prefix === undefined) {
     if (isKnownName(key)) return [{ ...entry, name: key }];
-    const hint = didYouMean([...similarNames(key, SECTIONS.keys()), ...flagsLike(key)]);
-    throw new ServerConfigError(`${place}: there is no setting ${quoted(key)}${hint} (keelson serve --help lists all)`);
+    const hint = didYouMean([...similarNames(key, SECTIONS.keys()), ...similarFlags(key)]);
+    throw new ServerConfigError(
+      `${location}: there is no setting ${quoted(key)}${hint} (keelson serve --help lists all)`,
+    );
   }
-  if (value.type === "mapping") return sectionEntriesOf(value.entries, { section: key, prefix }, reading);
-  if (scalarsOf(entry, place).some((scalar) => (scalar.value ?? "") !== ""))
-    reading.warnings.push(`${place}: the value of ${key} is ignored; put its keys on indented lines below it`);
+  if (value.type === "mapping") return sectionEntriesOf(value.entries, { section: key, prefix }, context);
+  if (scalarsOf(entry, location).some((scalar) => (scalar.value ?? "") !== ""))
+    context.warnings.push(`${location}: the value of ${key} is ignored; put its keys on indented lines below it`);
   return [];
 }
 
@@ -98,44 +100,44 @@ function flagEntriesOf(entry: YamlEntry, reading: Reading): readonly FlagEntry[]
 function sectionEntriesOf(
   entries: readonly YamlEntry[],
   { section, prefix }: { readonly section: string; readonly prefix: string },
-  { file, warnings }: Reading,
+  { file, warnings }: ReadContext,
 ): readonly FlagEntry[] {
-  const flagOf = (key: string): string => FLAGS_OF_KEYS.get(prefix + key) ?? prefix + key;
+  const flagOf = (key: string): string => FLAG_BY_KEY.get(prefix + key) ?? prefix + key;
   return entries.flatMap((entry) => {
     const { key, line } = entry;
     if (isKnownName(flagOf(key))) return [{ ...entry, name: flagOf(key) }];
-    const place = `${file}, line ${line}`;
+    const location = `${file}, line ${line}`;
     if (!isKnownName(key)) {
       const hint = didYouMean(similarNames(key, keysOfSection(prefix)));
-      throw new ServerConfigError(`${place}: there is no setting ${quoted(key)} in ${section}${hint}`);
+      throw new ServerConfigError(`${location}: there is no setting ${quoted(key)} in ${section}${hint}`);
     }
-    const rightKey = keysOfSection(prefix).find((one) => flagOf(one) === key);
+    const correctKey = keysOfSection(prefix).find((one) => flagOf(one) === key);
     // peer-client-cert-auth is ignored. With a CA file, peer certificates are required anyway. Without one, the flag
     // would reject a configuration that etcd accepts.
     const isIgnored =
-      rightKey === undefined || key === "peer-client-cert-auth" || entries.some((other) => other.key === rightKey);
-    const advice = rightKey === undefined ? "move it to the top level" : `in this section the key is ${rightKey}`;
+      correctKey === undefined || key === "peer-client-cert-auth" || entries.some((other) => other.key === correctKey);
+    const advice = correctKey === undefined ? "move it to the top level" : `in this section the key is ${correctKey}`;
     const effect = isIgnored ? "is ignored, as in etcd" : `is read as --${key}, although etcd ignores it`;
-    warnings.push(`${place}: ${key} in ${section} ${effect}; ${advice}`);
+    warnings.push(`${location}: ${key} in ${section} ${effect}; ${advice}`);
     return isIgnored ? [] : [{ ...entry, name: key }];
   });
 }
 
 /** The keys that a section may have, etcd's own spellings first. */
 function keysOfSection(prefix: string): readonly string[] {
-  const names = [...FLAGS_OF_KEYS.keys(), ...KNOWN_NAMES];
+  const names = [...FLAG_BY_KEY.keys(), ...KNOWN_NAMES];
   return names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
 }
 
 /** Converts the entry's value to a flag value. Returns an empty string if the entry sets nothing. */
-function textOf(entry: FlagEntry, { file, warnings }: Reading): string {
+function flagValueOf(entry: FlagEntry, { file, warnings }: ReadContext): string {
   const { key, name, line } = entry;
-  const place = `${file}, line ${line}`;
-  const scalars = scalarsOf(entry, place);
+  const location = `${file}, line ${line}`;
+  const scalars = scalarsOf(entry, location);
   const flag = currentNameOf(name);
   for (const scalar of scalars) {
-    const change = changeByYaml(flag, scalar);
-    if (change !== undefined) warnings.push(`${place}: ${key}: ${change}`);
+    const change = yamlCoercionWarning(flag, scalar);
+    if (change !== undefined) warnings.push(`${location}: ${key}: ${change}`);
   }
   return scalars.map((scalar) => scalarText(flag, scalar)).join(",");
 }
@@ -155,7 +157,7 @@ function scalarText(name: string, { value }: YamlScalar): string {
  * Returns a warning if YAML parsing changed the value as written. Alternative spellings of numbers and booleans are
  * accepted.
  */
-function changeByYaml(name: string, { value, written }: YamlScalar): string | undefined {
+function yamlCoercionWarning(name: string, { value, written }: YamlScalar): string | undefined {
   const text = String(value ?? "");
   if (text === written || !isFlagName(name) || isSwitch(name)) return undefined;
   if (isNumeric(name))

@@ -301,6 +301,6 @@ export function isNumeric(name: FlagName): boolean {
 }
 
 export function flagKindOf(name: FlagName): "switch" | "duration" | undefined {
-  const described: Flag<z.ZodType> = FLAGS[name];
-  return described.kind;
+  const definition: Flag<z.ZodType> = FLAGS[name];
+  return definition.kind;
 }

@@ -14,7 +14,7 @@ export function isKnownName(name: string): boolean {
 }
 
 /** The flags that an unknown name may stand for: those with a similar spelling, or else those that contain it. */
-export function flagsLike(name: string): readonly string[] {
+export function similarFlags(name: string): readonly string[] {
   const similar = similarNames(name, KNOWN_NAMES);
   if (similar.length > 0) return similar;
   const containing = FLAG_NAMES.filter((known) => known.includes(name));

@@ -3,7 +3,7 @@ import * as z from "zod";
 import { parseDurationMs } from "../../base/index.ts";
 import type { JwtOptions } from "../../db/api/index.ts";
 import type { AutoCompaction, MemberConfig } from "../../db/member/index.ts";
-import { jwtOf } from "./auth-flags.ts";
+import { jwtOptionsOf } from "./auth-flags.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { readFeatureGates } from "./feature-gates.ts";
 import { FLAG_NAMES, FLAGS, type FlagName, type FlagValues } from "./flags.ts";
@@ -93,7 +93,7 @@ export function loadConfig(
 ): LoadedConfig {
   const gathered = gatherSettings(words, environment);
   const values = parseValues(gathered);
-  requireAgreement(values);
+  requireConsistentFlags(values);
   const warnings = values["pre-vote"] ? [] : ["--pre-vote=false is ignored: elections always begin with a pre-vote"];
   const gates = readFeatureGates(values["feature-gates"], values["initial-advertise-peer-urls"]);
   return {
@@ -110,15 +110,15 @@ function parseValues({ settings }: GatheredSettings): FlagValues {
   if (parsed.success) return parsed.data as unknown as FlagValues;
   const [issue] = parsed.error.issues;
   const name = String(issue?.path[0]);
-  throw wrongValue(name, settings.get(name), issue?.message ?? "");
+  throw invalidValueError(name, settings.get(name), issue?.message ?? "");
 }
 
-function wrongValue(name: string, setting: Setting | undefined, allowed: string) {
+function invalidValueError(name: string, setting: Setting | undefined, allowed: string) {
   const from = setting === undefined || setting.source === `--${name}` ? "" : ` (${setting.source})`;
   return new ServerConfigError(`--${name} is ${quoted(setting?.text ?? "")}${from}; allowed: ${allowed}`);
 }
 
-function requireAgreement(values: FlagValues): void {
+function requireConsistentFlags(values: FlagValues): void {
   const { "heartbeat-interval": heartbeat, "election-timeout": election } = values;
   if (election < 5 * heartbeat)
     throw new ServerConfigError(
@@ -188,7 +188,7 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
     logFormat: values["log-format"],
     accessLog: values["access-log"],
     security: securityOf(values),
-    jwt: jwtOf(values["auth-token"]),
+    jwt: jwtOptionsOf(values["auth-token"]),
     tokenTtlMs: gathered.settings.has("auth-token-ttl")
       ? values["auth-token-ttl"] * 1000 || ETCD_TOKEN_TTL_MS
       : undefined,
@@ -209,11 +209,11 @@ function clientUrlsOf(values: FlagValues, { settings }: GatheredSettings): reado
   if (setting !== undefined) {
     const parsed = advertisedUrls("clients").safeParse(setting.text);
     if (parsed.success) return parsed.data.map(({ url }) => url);
-    throw wrongValue(name, setting, parsed.error.issues[0]?.message ?? "");
+    throw invalidValueError(name, setting, parsed.error.issues[0]?.message ?? "");
   }
-  const vague = values["listen-client-urls"].find(({ host }) => host === "0.0.0.0" || host === "::");
-  if (vague !== undefined)
-    throw new ServerConfigError(`--advertise-client-urls is required when --listen-client-urls has ${vague.url}`);
+  const wildcard = values["listen-client-urls"].find(({ host }) => host === "0.0.0.0" || host === "::");
+  if (wildcard !== undefined)
+    throw new ServerConfigError(`--advertise-client-urls is required when --listen-client-urls has ${wildcard.url}`);
   return values["listen-client-urls"].map(({ url }) => url).sort();
 }
 
@@ -223,11 +223,11 @@ function initialClusterOf(
   { settings }: GatheredSettings,
   peerUrls: readonly string[],
 ): readonly InitialMember[] {
-  const given = values["initial-cluster"];
+  const members = values["initial-cluster"];
   // Only members that were added to a running cluster may lack a name.
-  if (values["initial-cluster-state"] !== "existing" && given.some(({ name }) => name === ""))
-    throw wrongValue("initial-cluster", settings.get("initial-cluster"), "a name for each URL of a new cluster");
-  return given.length === 0 ? [{ name: values.name, peerUrls }] : given;
+  if (values["initial-cluster-state"] !== "existing" && members.some(({ name }) => name === ""))
+    throw invalidValueError("initial-cluster", settings.get("initial-cluster"), "a name for each URL of a new cluster");
+  return members.length === 0 ? [{ name: values.name, peerUrls }] : members;
 }
 
 /** In periodic mode, a plain number is in hours. */
@@ -240,5 +240,9 @@ function autoCompactionOf(values: FlagValues, { settings }: GatheredSettings): A
   if (mode === "periodic" && periodMs === 0) return { mode: "off" };
   if (mode === "periodic" && periodMs !== undefined) return { mode, periodMs };
   const allowed = mode === "revision" ? "a number of revisions" : "a number of hours, or a duration such as 5m";
-  throw wrongValue("auto-compaction-retention", settings.get("auto-compaction-retention"), `${allowed} (${mode})`);
+  throw invalidValueError(
+    "auto-compaction-retention",
+    settings.get("auto-compaction-retention"),
+    `${allowed} (${mode})`,
+  );
 }

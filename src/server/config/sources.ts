@@ -13,10 +13,10 @@ const ENVIRONMENT_PREFIX = "ETCD_";
 
 /** Collects all settings. Unsupported flags cause warnings, or ServerConfigError. */
 export function gatherSettings(words: readonly string[], environment: Environment): GatheredSettings {
-  const line = resolveUnsupported(readCommandLine(words));
+  const commandLine = resolveUnsupported(readCommandLine(words));
   const variables = resolveUnsupported(readEnvironment(environment));
-  const file = line.settings.get("config-file")?.text || variables.settings.get("config-file")?.text;
-  const sources = [line, variables, ...(file === undefined ? [] : [resolveUnsupported(readConfigFile(file))])];
+  const file = commandLine.settings.get("config-file")?.text || variables.settings.get("config-file")?.text;
+  const sources = [commandLine, variables, ...(file === undefined ? [] : [resolveUnsupported(readConfigFile(file))])];
   const settings = new Map(sources.toReversed().flatMap((source) => [...source.settings]));
   return {
     settings: new Map([...settings].filter(([name, { text }]) => !asksForDefault(name, text))),
@@ -41,7 +41,10 @@ function readEnvironment(environment: Environment): GatheredSettings {
       const hint = didYouMean(similarNames(variable, names.keys()));
       warnings.push(`ignoring the environment variable ${variable}: there is no such flag${hint}`);
     } else {
-      settings.set(name, { text: name === "initial-cluster" ? expanded(text, environment) : text, source: variable });
+      settings.set(name, {
+        text: name === "initial-cluster" ? expandVariables(text, environment) : text,
+        source: variable,
+      });
     }
   }
   return { settings, warnings };
@@ -52,8 +55,8 @@ function readEnvironment(environment: Environment): GatheredSettings {
  * values from a ConfigMap. The Helm chart keeps the initial members in a ConfigMap, and their URLs must use the pod's
  * namespace. Otherwise, manifests copied to another namespace would connect to the original cluster.
  */
-function expanded(seeds: string, environment: Environment): string {
-  return seeds.replace(/\$\((\w+)\)/g, (reference, name: string) => {
+function expandVariables(text: string, environment: Environment): string {
+  return text.replace(/\$\((\w+)\)/g, (reference, name: string) => {
     const value = environment[name];
     if (!value) throw new ServerConfigError(`ETCD_INITIAL_CLUSTER contains ${reference}, but ${name} is not set`);
     return value;

@@ -4,54 +4,57 @@ import type { SecureVersion } from "node:tls";
 import type * as z from "zod";
 import { opensslCiphers } from "../tls/cipher-suites.ts";
 import { ServerConfigError } from "./config-error.ts";
-import { booleanValue, choiceValue, integerValue, listValue, parsed, textValue } from "./values.ts";
+import { booleanValue, choiceValue, integerValue, listValue, textValue, valueParser } from "./values.ts";
 
 const option = <Value extends z.ZodType>(value: Value, fallback: string, help: string) =>
   ({ group: "security", value, default: fallback, help }) as const;
-const file = (help: string) => option(textValue(), "", help);
-const names = (help: string) => option(listValue(), "", help);
-const off = (help: string) => ({ ...option(booleanValue(), "false", help), kind: "switch" as const });
+const fileFlag = (help: string) => option(textValue(), "", help);
+const listFlag = (help: string) => option(listValue(), "", help);
+const switchFlag = (help: string) => ({ ...option(booleanValue(), "false", help), kind: "switch" as const });
 
 const VERSIONS: ReadonlyMap<string, SecureVersion> = new Map([
   ["TLS1.2", "TLSv1.2"],
   ["TLS1.3", "TLSv1.3"],
 ]);
-const version = () => parsed([...VERSIONS.keys()].join(", "), (name) => VERSIONS.get(name || "TLS1.3"));
+const version = () => valueParser([...VERSIONS.keys()].join(", "), (name) => VERSIONS.get(name || "TLS1.3"));
 
 const cipherSuites = () =>
-  parsed("names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, separated by commas; none with RC4 or 3DES", (value) =>
-    opensslCiphers(listValue().parse(value)),
+  valueParser(
+    "names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, separated by commas; none with RC4 or 3DES",
+    (value) => opensslCiphers(listValue().parse(value)),
   );
 
 export const TLS_FLAGS = {
-  "cert-file": file("server certificate and chain for client connections, in PEM format"),
-  "key-file": file("private key of --cert-file"),
-  "trusted-ca-file": file("CA certificates for verifying clients; if set, every client must present a certificate"),
-  "client-cert-auth": off("require client certificates signed by a CA in --trusted-ca-file"),
-  "client-crl-file": file("revocation list for client certificates"),
-  "client-cert-allowed-cn": names("accept only client certificates with one of these common names"),
-  "client-cert-allowed-hostname": names("accept only client certificates for one of these host names"),
+  "cert-file": fileFlag("server certificate and chain for client connections, in PEM format"),
+  "key-file": fileFlag("private key of --cert-file"),
+  "trusted-ca-file": fileFlag("CA certificates for verifying clients; if set, every client must present a certificate"),
+  "client-cert-auth": switchFlag("require client certificates signed by a CA in --trusted-ca-file"),
+  "client-crl-file": fileFlag("revocation list for client certificates"),
+  "client-cert-allowed-cn": listFlag("accept only client certificates with one of these common names"),
+  "client-cert-allowed-hostname": listFlag("accept only client certificates for one of these host names"),
   "client-cert-identity": option(
     choiceValue(["cn", "uri", "dns"]),
     "cn",
     "client certificate field that contains the user name: cn for the common name, or uri or dns for the first subject alternative name (SAN) of that type",
   ),
-  "auto-tls": off("create a self-signed certificate for the client ports"),
-  "peer-cert-file": file("certificate for incoming and outgoing peer connections"),
-  "peer-key-file": file("private key of --peer-cert-file"),
-  "peer-client-cert-file": file("separate certificate for outgoing peer connections"),
-  "peer-client-key-file": file("private key of --peer-client-cert-file"),
-  "peer-trusted-ca-file": file("CA certificates for verifying peers; if set, every peer must present a certificate"),
-  "peer-client-cert-auth": off("require peer certificates signed by a CA in --peer-trusted-ca-file"),
-  "peer-crl-file": file("revocation list for peer certificates"),
-  "peer-cert-allowed-cn": names("accept only peer certificates with one of these common names"),
-  "peer-cert-allowed-hostname": names("accept only peer certificates for one of these host names"),
-  "peer-skip-client-san-verification": off(
+  "auto-tls": switchFlag("create a self-signed certificate for the client ports"),
+  "peer-cert-file": fileFlag("certificate for incoming and outgoing peer connections"),
+  "peer-key-file": fileFlag("private key of --peer-cert-file"),
+  "peer-client-cert-file": fileFlag("separate certificate for outgoing peer connections"),
+  "peer-client-key-file": fileFlag("private key of --peer-client-cert-file"),
+  "peer-trusted-ca-file": fileFlag(
+    "CA certificates for verifying peers; if set, every peer must present a certificate",
+  ),
+  "peer-client-cert-auth": switchFlag("require peer certificates signed by a CA in --peer-trusted-ca-file"),
+  "peer-crl-file": fileFlag("revocation list for peer certificates"),
+  "peer-cert-allowed-cn": listFlag("accept only peer certificates with one of these common names"),
+  "peer-cert-allowed-hostname": listFlag("accept only peer certificates for one of these host names"),
+  "peer-skip-client-san-verification": switchFlag(
     "accept a peer even if its certificate does not list the address that it connects from",
   ),
-  "peer-auto-tls": off("create a self-signed certificate for the peer ports"),
-  "peer-secret-file": file("file with a shared secret that members use to authenticate each other"),
-  "peer-allow-insecure": off(
+  "peer-auto-tls": switchFlag("create a self-signed certificate for the peer ports"),
+  "peer-secret-file": fileFlag("file with a shared secret that members use to authenticate each other"),
+  "peer-allow-insecure": switchFlag(
     "also accept peers without TLS or the shared secret; use this while you enable either on a running cluster",
   ),
   "self-signed-cert-validity": option(
@@ -121,8 +124,8 @@ export function securityOf(values: TlsFlagValues): SecuritySettings {
   const common = { ciphers: values["cipher-suites"], minVersion, maxVersion };
   const selfSigned = { years: values["self-signed-cert-validity"] };
   const [clientPair, peerPair] = [
-    pairOf(values, "cert-file", "key-file"),
-    pairOf(values, "peer-cert-file", "peer-key-file"),
+    keyPairOf(values, "cert-file", "key-file"),
+    keyPairOf(values, "peer-cert-file", "peer-key-file"),
   ];
   const clients: TlsSettings = {
     ...common,
@@ -142,7 +145,7 @@ export function securityOf(values: TlsFlagValues): SecuritySettings {
     side: "peer",
     certificate: peerPair,
     selfSigned: values["peer-auto-tls"] && peerPair === undefined ? selfSigned : undefined,
-    callingCertificate: pairOf(values, "peer-client-cert-file", "peer-client-key-file"),
+    callingCertificate: keyPairOf(values, "peer-client-cert-file", "peer-client-key-file"),
     caFile: values["peer-trusted-ca-file"] || undefined,
     crlFile: values["peer-crl-file"] || undefined,
     requiresCertificate: values["peer-client-cert-auth"] || values["peer-trusted-ca-file"] !== "",
@@ -150,7 +153,7 @@ export function securityOf(values: TlsFlagValues): SecuritySettings {
     allowedHostnames: values["peer-cert-allowed-hostname"],
     checksCallerAddress: !values["peer-skip-client-san-verification"],
   };
-  for (const side of [clients, peers]) requireAgreement(side);
+  for (const side of [clients, peers]) requireConsistentTls(side);
   return {
     clients,
     peers,
@@ -160,7 +163,7 @@ export function securityOf(values: TlsFlagValues): SecuritySettings {
   };
 }
 
-function pairOf(
+function keyPairOf(
   values: TlsFlagValues,
   certificate: "cert-file" | "peer-cert-file" | "peer-client-cert-file",
   key: "key-file" | "peer-key-file" | "peer-client-key-file",
@@ -171,7 +174,7 @@ function pairOf(
   return certFile === "" ? undefined : { certFile, keyFile };
 }
 
-function requireAgreement(settings: TlsSettings): void {
+function requireConsistentTls(settings: TlsSettings): void {
   const { side, caFile, requiresCertificate, crlFile, allowedCommonNames, allowedHostnames } = settings;
   const prefix = side === "peer" ? "peer-" : "";
   // Without a CA of its own, Node would accept the certificates that public CAs have issued to anyone.

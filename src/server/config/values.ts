@@ -4,7 +4,7 @@ import * as z from "zod";
 import { parseDurationMs } from "../../base/index.ts";
 
 /** Creates a zod type from a parser. If `parse` returns undefined, validation fails with `allowed` as the message. */
-export function parsed<T>(allowed: string, parse: (text: string) => T | undefined): z.ZodType<T, string> {
+export function valueParser<T>(allowed: string, parse: (text: string) => T | undefined): z.ZodType<T, string> {
   return z.string().transform((text, context) => {
     const value = parse(text);
     if (value !== undefined) return value;
@@ -16,13 +16,14 @@ export function parsed<T>(allowed: string, parse: (text: string) => T | undefine
 export const textValue = (): z.ZodType<string, string> => z.string();
 
 /** A non-empty string. */
-export const wordValue = (): z.ZodType<string, string> => parsed("a non-empty string", (text) => text || undefined);
+export const wordValue = (): z.ZodType<string, string> =>
+  valueParser("a non-empty string", (text) => text || undefined);
 
 export function choiceValue<const Choices extends readonly string[]>(
   choices: Choices,
   { ignoreCase = false } = {},
 ): z.ZodType<Choices[number], string> {
-  return parsed(choices.join(", "), (text) => {
+  return valueParser(choices.join(", "), (text) => {
     const chosen = ignoreCase ? text.toLowerCase() : text;
     return choices.find((choice) => choice === chosen);
   });
@@ -38,29 +39,32 @@ export function integerValue({
   readonly to: number;
   readonly unit?: string;
 }) {
-  return parsed(`an integer from ${from} to ${to}${unit === undefined ? "" : ` (${unit})`}`, (text) => {
-    const value = integerOf(text);
+  return valueParser(`an integer from ${from} to ${to}${unit === undefined ? "" : ` (${unit})`}`, (text) => {
+    const value = parseInteger(text);
     return value !== undefined && value >= from && value <= to ? value : undefined;
   });
 }
 
 /** Go's spellings: 1000, +1000, 1_000, 0x3e8. A leading zero does not mean octal. */
-function integerOf(text: string): number | undefined {
+function parseInteger(text: string): number | undefined {
   return /^([+-]?\d+(_\d+)*|0x[\da-f]+)$/i.test(text) ? Number(text.replaceAll("_", "")) : undefined;
 }
 
 /** Bytes; any negative number means no quota, as in etcd. */
 export const quotaValue = (): z.ZodType<number, string> =>
-  parsed("a number of bytes without a unit, such as 8589934592 for 8 GiB; 0 for 2 GiB, or -1 for no quota", (text) => {
-    const bytes = integerOf(text);
-    return bytes === undefined ? undefined : Math.min(bytes, Number.MAX_SAFE_INTEGER);
-  });
+  valueParser(
+    "a number of bytes without a unit, such as 8589934592 for 8 GiB; 0 for 2 GiB, or -1 for no quota",
+    (text) => {
+      const bytes = parseInteger(text);
+      return bytes === undefined ? undefined : Math.min(bytes, Number.MAX_SAFE_INTEGER);
+    },
+  );
 
-export const booleanValue = (): z.ZodType<boolean, string> => parsed("true or false", parseBool);
+export const booleanValue = (): z.ZodType<boolean, string> => valueParser("true or false", parseBool);
 
 /** A boolean, or "if-new" to enable the feature only in clusters that were bootstrapped with it. */
 export const onOffOrIfNew = (): z.ZodType<"on" | "off" | "if-new", string> =>
-  parsed("true, false or if-new", (text) => {
+  valueParser("true, false or if-new", (text) => {
     const isOn = parseBool(text);
     if (isOn !== undefined) return isOn ? "on" : "off";
     return text === "if-new" ? text : undefined;
@@ -74,8 +78,8 @@ export function parseBool(text: string): boolean | undefined {
 
 /** Parses a duration of at least `from` into milliseconds. */
 export function durationValue({ from = 0 }: { readonly from?: number } = {}): z.ZodType<number, string> {
-  const least = from > 0 ? `, at least ${from}ms` : "";
-  return parsed(`a duration such as 100ms, 30s, 5m or 1h30m${least}`, (text) => {
+  const minimumText = from > 0 ? `, at least ${from}ms` : "";
+  return valueParser(`a duration such as 100ms, 30s, 5m or 1h30m${minimumText}`, (text) => {
     const ms = parseDurationMs(text);
     return ms !== undefined && ms >= from ? ms : undefined;
   });
@@ -104,15 +108,15 @@ const URL_FORM = /^https?:\/\/(\[[0-9a-fA-F:.]+\]|[^:/?#@\s[\]]+):(\d{1,5})\/?$/
 const SOCKET_FORM = /^unixs?:\/\/([^?#\s]*[^?#\s/])$/;
 
 /** Peers use no TLS on Unix sockets. */
-type UrlsFor = "peers" | "clients";
+type UrlAudience = "peers" | "clients";
 
 const FORMS = "of the form http://host:port, https://host:port or unix:///path, separated by commas";
 
-function endpointOf(given: string, to: UrlsFor): ParsedUrl | undefined {
+function parseUrl(given: string, audience: UrlAudience): ParsedUrl | undefined {
   const url = given.replace(/^\w+:/, (scheme) => scheme.toLowerCase());
   const [, socketFile] = SOCKET_FORM.exec(url) ?? [];
   if (socketFile !== undefined)
-    return to === "peers" && isSecure({ url }) ? undefined : { url, host: "", port: 0, socketFile };
+    return audience === "peers" && isSecure({ url }) ? undefined : { url, host: "", port: 0, socketFile };
   const [, host, port] = URL_FORM.exec(url) ?? [];
   if (host === undefined || Number(port) > 65_535) return undefined;
   return { url: url.replace(/\/$/, ""), host: host.replaceAll(/[[\]]/g, ""), port: Number(port) };
@@ -122,12 +126,12 @@ function endpointOf(given: string, to: UrlsFor): ParsedUrl | undefined {
  * Returns the host of a URL from the flags, as a client would send it. The `URL` class is not sufficient, because it
  * rejects URLs such as unix://name:2100300003 and http://etcd.1:2379.
  */
-export function hostIn(url: string): string {
-  return URL.parse(url)?.hostname.replaceAll(/[[\]]/g, "") ?? endpointOf(url, "clients")?.host ?? "";
+export function hostOfUrl(url: string): string {
+  return URL.parse(url)?.hostname.replaceAll(/[[\]]/g, "") ?? parseUrl(url, "clients")?.host ?? "";
 }
 
 /** The parts of a comma-separated list. Empty ones are dropped: a loop in a template leaves a comma at the end. */
-function partsOf(text: string): readonly string[] {
+function splitList(text: string): readonly string[] {
   return text
     .split(",")
     .map((part) => part.trim())
@@ -135,20 +139,20 @@ function partsOf(text: string): readonly string[] {
 }
 
 /** Undefined if an element is invalid, or if there is none. */
-function listOf<T>(text: string, element: (text: string) => T | undefined): readonly T[] | undefined {
-  const elements = partsOf(text).map(element);
+function parseList<T>(text: string, element: (text: string) => T | undefined): readonly T[] | undefined {
+  const elements = splitList(text).map(element);
   return elements.length > 0 && elements.every((one) => one !== undefined) ? elements : undefined;
 }
 
 /** Advertised URLs; sorted, as in etcd. */
-export const advertisedUrls = (to: UrlsFor): z.ZodType<readonly ParsedUrl[], string> =>
-  parsed(`URLs ${FORMS}`, (text) => listOf(text, (url) => endpointOf(url, to))?.toSorted(byUrl));
+export const advertisedUrls = (audience: UrlAudience): z.ZodType<readonly ParsedUrl[], string> =>
+  valueParser(`URLs ${FORMS}`, (text) => parseList(text, (url) => parseUrl(url, audience))?.toSorted(byUrl));
 
 /** URLs to listen on. The host is an IP address or localhost: a name might resolve to an unexpected address. */
-export const listenUrls = (to: UrlsFor, { optional = false } = {}): z.ZodType<readonly ParsedUrl[], string> =>
-  parsed(`URLs ${FORMS}; the host must be an IP address or localhost`, (text) => {
+export const listenUrls = (audience: UrlAudience, { optional = false } = {}): z.ZodType<readonly ParsedUrl[], string> =>
+  valueParser(`URLs ${FORMS}; the host must be an IP address or localhost`, (text) => {
     if (optional && text === "") return [];
-    const endpoints = listOf(text, (url) => endpointOf(url, to));
+    const endpoints = parseList(text, (url) => parseUrl(url, audience));
     if (endpoints?.every(isLocal) !== true) return undefined;
     // A template may name one address twice, and a port can be opened only once.
     return [...new Map(endpoints.map((endpoint) => [endpoint.url, endpoint])).values()];
@@ -161,7 +165,7 @@ function isLocal({ host, socketFile }: ParsedUrl): boolean {
 const byUrl = (a: ParsedUrl, b: ParsedUrl): number => (a.url < b.url ? -1 : 1);
 
 /** The elements of a comma-separated list; none for an empty text. */
-export const listValue = (): z.ZodType<readonly string[], string> => z.string().transform(partsOf);
+export const listValue = (): z.ZodType<readonly string[], string> => z.string().transform(splitList);
 
 /** A member of --initial-cluster. */
 export interface InitialMember {
@@ -173,17 +177,17 @@ export interface InitialMember {
 /** "a=http://h:1,b=http://h:2,a=http://h:3": a repeated name adds a URL. An empty text gives an empty list.
  * A member that was added but has not started has no name yet: `member add` prints it as "=http://h:4". */
 export const initialCluster = (): z.ZodType<readonly InitialMember[], string> =>
-  parsed(`name=URL pairs separated by commas, URLs ${FORMS}, without duplicates`, (text) => {
+  valueParser(`name=URL pairs separated by commas, URLs ${FORMS}, without duplicates`, (text) => {
     if (text === "") return [];
-    const urlsOf = new Map<string, string[]>();
+    const urlsByName = new Map<string, string[]>();
     const seen = new Set<string>();
-    for (const pair of partsOf(text)) {
+    for (const pair of splitList(text)) {
       const [, name, url] = /^([^=]*)=\s*(.+)$/.exec(pair) ?? [];
-      const endpoint = endpointOf(url ?? "", "peers");
+      const endpoint = parseUrl(url ?? "", "peers");
       if (name === undefined || endpoint === undefined || seen.has(endpoint.url)) return undefined;
       seen.add(endpoint.url);
-      urlsOf.set(name, [...(urlsOf.get(name) ?? []), endpoint.url]);
+      urlsByName.set(name, [...(urlsByName.get(name) ?? []), endpoint.url]);
     }
-    if (urlsOf.size === 0) return undefined;
-    return [...urlsOf].map(([name, peerUrls]) => ({ name, peerUrls: peerUrls.sort() }));
+    if (urlsByName.size === 0) return undefined;
+    return [...urlsByName].map(([name, peerUrls]) => ({ name, peerUrls: peerUrls.sort() }));
   });

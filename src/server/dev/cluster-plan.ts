@@ -4,7 +4,7 @@ import path from "node:path";
 import * as z from "zod";
 import { messageOf } from "../../base/index.ts";
 import { makeDirectory } from "../../db/adapters/files/index.ts";
-import { inheritOwnerNow } from "../../platform/files/index.ts";
+import { inheritOwnerSync } from "../../platform/files/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import { listenError } from "../ports/listen-error.ts";
 import { certificateFiles } from "./dev-certificates.ts";
@@ -52,16 +52,16 @@ export function planCluster(
   { askedPorts, hasTls }: { readonly askedPorts: readonly number[] | undefined; readonly hasTls: boolean },
 ): ClusterPlan {
   const file = existingCluster(directory);
-  const known = file?.clientPorts;
+  const existingPorts = file?.clientPorts;
   if (file !== undefined && hasTls && file.tls !== true)
     throw new ServerConfigError(`the cluster in ${directory} was created without --tls; choose another --data-dir`);
-  if (known !== undefined && askedPorts !== undefined && known.join() !== askedPorts.join())
+  if (existingPorts !== undefined && askedPorts !== undefined && existingPorts.join() !== askedPorts.join())
     throw new ServerConfigError(
-      `the cluster in ${directory} uses the ports ${known.join(", ")}; start it without --base-port and --ports, or choose another --data-dir`,
+      `the cluster in ${directory} uses the ports ${existingPorts.join(", ")}; start it without --base-port and --ports, or choose another --data-dir`,
     );
-  const ports = known ?? askedPorts ?? DEFAULT_PORTS;
-  const members = ports.map((clientPort, at): PlannedMember => {
-    const name = memberName(at);
+  const ports = existingPorts ?? askedPorts ?? DEFAULT_PORTS;
+  const members = ports.map((clientPort, index): PlannedMember => {
+    const name = memberName(index);
     const dataDirectory = path.join(directory, name);
     return { name, clientPort, peerPort: clientPort + 1, dataDirectory, logFile: path.join(directory, `${name}.log`) };
   });
@@ -75,7 +75,7 @@ export function savePlan({ directory, members, hasTls }: ClusterPlan): void {
   try {
     makeDirectory(directory);
     writeFileSync(planFile(directory), `${JSON.stringify(content)}\n`);
-    inheritOwnerNow(planFile(directory));
+    inheritOwnerSync(planFile(directory));
   } catch (error) {
     throw new ServerConfigError(`cannot write to --data-dir ${directory}: ${messageOf(error)}`);
   }
@@ -118,23 +118,23 @@ function tlsFlags({ directory }: ClusterPlan, { name }: PlannedMember): readonly
 /** Throws ServerConfigError if a port of the plan is in use, by another process or by two of the members. */
 export async function requireFreePorts({ directory, members }: ClusterPlan): Promise<void> {
   const ports = members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]);
-  const twice = ports.find((port, at) => ports.indexOf(port) !== at);
-  if (twice !== undefined)
+  const duplicate = ports.find((port, index) => ports.indexOf(port) !== index);
+  if (duplicate !== undefined)
     throw new ServerConfigError(
-      `two members would use port ${twice}: each member also uses the port above its client port`,
+      `two members would use port ${duplicate}: each member also uses the port above its client port`,
     );
   for (const port of ports) {
-    if (!(await isFree(port))) throw new ServerConfigError(await portInUse(port, directory));
+    if (!(await isFree(port))) throw new ServerConfigError(await portInUseMessage(port, directory));
   }
 }
 
-async function portInUse(port: number, directory: string): Promise<string> {
+async function portInUseMessage(port: number, directory: string): Promise<string> {
   const plan = existingCluster(directory);
   if (plan?.process !== undefined && isAlive(plan.process))
     return `the cluster in ${directory} is already running: process ${plan.process}, clients connect to 127.0.0.1:${plan.clientPorts[0]}`;
-  const others = `--base-port ${await freeBasePort()}`;
-  if (plan === undefined) return `port ${port} on 127.0.0.1 is in use; choose others, for example with ${others}`;
-  return `port ${port} on 127.0.0.1 is in use, and the cluster in ${directory} needs it; stop the process that uses it, or start another cluster with --data-dir and ${others}`;
+  const suggestion = `--base-port ${await freeBasePort()}`;
+  if (plan === undefined) return `port ${port} on 127.0.0.1 is in use; choose others, for example with ${suggestion}`;
+  return `port ${port} on 127.0.0.1 is in use, and the cluster in ${directory} needs it; stop the process that uses it, or start another cluster with --data-dir and ${suggestion}`;
 }
 
 /** Finds a --base-port value to suggest, for which all client and peer ports are free. */
@@ -166,7 +166,7 @@ function memberName(index: number): string {
 function existingCluster(directory: string): PlanFile | undefined {
   const plan = readPlanFile(directory);
   if (plan === undefined) return undefined;
-  const hasMembers = plan.clientPorts.some((_, at) => existsSync(path.join(directory, memberName(at))));
+  const hasMembers = plan.clientPorts.some((_, index) => existsSync(path.join(directory, memberName(index))));
   const isStarting = plan.process !== undefined && isAlive(plan.process);
   return hasMembers || isStarting ? plan : undefined;
 }

@@ -1,6 +1,6 @@
 // A member in its own process, restarted whenever it exits without having been stopped.
 import { type ChildProcess, fork } from "node:child_process";
-import { type MemberEvent, OWNED, parseMemberEvent } from "../process/parent.ts";
+import { type MemberEvent, OWNED_ENV_VAR, parseMemberEvent } from "../process/parent.ts";
 
 /** The path of the running CLI script. */
 const [, PROGRAM = ""] = process.argv;
@@ -8,7 +8,7 @@ const RESTART_MS = 1000;
 /** Give up after this many consecutive exits during startup. */
 const FAILED_STARTS_MAX = 3;
 /** Exit status for invalid flags, unusable files or ports in use. */
-const MISTAKE = 2;
+const USAGE_EXIT_STATUS = 2;
 /** A member that takes longer to stop is killed. */
 const STOP_MS_MAX = 10_000;
 
@@ -62,7 +62,7 @@ export class SupervisedMember {
     const child = fork(PROGRAM, ["serve", ...this.#flags], {
       detached: true,
       execArgv: [],
-      env: { ...process.env, [OWNED]: "1" },
+      env: { ...process.env, [OWNED_ENV_VAR]: "1" },
       stdio: ["ignore", "ignore", "pipe", "ipc"],
     });
     this.#child = child;
@@ -82,13 +82,13 @@ export class SupervisedMember {
     });
     child.once("close", (code, signal) => {
       if (this.#stopping) return;
-      const isMistake = code === MISTAKE && !this.#wasEverReady;
-      if (isMistake || this.#failedStarts >= FAILED_STARTS_MAX) this.#listener.gaveUp(stderr.trim());
-      else this.#startAgain(signal === null ? `exited with status ${code}` : `was killed by ${signal}`);
+      const isUsageError = code === USAGE_EXIT_STATUS && !this.#wasEverReady;
+      if (isUsageError || this.#failedStarts >= FAILED_STARTS_MAX) this.#listener.gaveUp(stderr.trim());
+      else this.#scheduleRestart(signal === null ? `exited with status ${code}` : `was killed by ${signal}`);
     });
   }
 
-  #startAgain(how: string): void {
+  #scheduleRestart(how: string): void {
     this.#listener.restarting(how);
     this.#restart = setTimeout(() => this.#start(), RESTART_MS);
   }

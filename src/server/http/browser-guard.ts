@@ -27,7 +27,7 @@ export interface CheckedHeaders {
 }
 
 /** The calls that a read-only page may make. Signing in changes nothing. */
-const READING: ReadonlySet<string> = new Set([
+const READ_ONLY_PATHS: ReadonlySet<string> = new Set([
   "/v3/kv/range",
   "/v3/watch",
   "/v3/lease/leases",
@@ -56,7 +56,7 @@ export function checkBrowserRequest(
     return { allowed: false, status: 421, message: `unknown host "${name}": allow it with --host-whitelist` };
   if (origin === undefined) return { allowed: true, headers: {} };
   if (rules.ui !== "off" && isOwnOrigin(origin, host)) {
-    if (rules.ui === "write" || gatewayPath === undefined || READING.has(gatewayPath))
+    if (rules.ui === "write" || gatewayPath === undefined || READ_ONLY_PATHS.has(gatewayPath))
       return { allowed: true, headers: {} };
     return { allowed: false, status: 403, message: "the web UI is read-only: start the member with --ui=write" };
   }

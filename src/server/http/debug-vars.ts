@@ -4,7 +4,7 @@ import { idText } from "../../db/member/index.ts";
 import { openFilesMax } from "../process/open-files.ts";
 
 /** The fields of a member that /debug/vars reports. */
-export type ShownMember = Pick<Member, "memberId" | "leader" | "raftTerm" | "status">;
+export type DebugVarsMember = Pick<Member, "memberId" | "leader" | "raftTerm" | "status">;
 
 /** Flags whose values are credentials. etcd's --discovery-user takes "name:password". */
 const SECRET_FLAG = /^--?(?:discovery-(?:password|user|token)|initial-cluster-token)(?==|$)/;
@@ -12,7 +12,7 @@ const URL_PASSWORD = /(?<=:\/\/[^/:]*:)[^/]*(?=@)/g;
 const MASK = "***";
 
 /** The endpoint is unauthenticated, so the result must contain no secrets. */
-export function debugVars(member: ShownMember): object {
+export function debugVars(member: DebugVarsMember): object {
   const { memberId, leader, raftTerm } = member;
   const { heapUsed, heapTotal, rss } = process.memoryUsage();
   const { raftIndex, raftAppliedIndex } = member.status();
@@ -39,8 +39,8 @@ export function debugVars(member: ShownMember): object {
 }
 
 function withoutSecrets(words: readonly string[]): readonly string[] {
-  return words.map((word, at) => {
-    const previous = words[at - 1] ?? "";
+  return words.map((word, index) => {
+    const previous = words[index - 1] ?? "";
     if (SECRET_FLAG.test(previous) && !previous.includes("=")) return MASK;
     return SECRET_FLAG.test(word) ? word.replace(/=.*/s, `=${MASK}`) : word.replace(URL_PASSWORD, MASK);
   });

@@ -10,7 +10,7 @@ import {
   type HttpResponse,
 } from "../../db/api/index.ts";
 import { type BrowserRules, checkBrowserRequest } from "./browser-guard.ts";
-import { debugVars, type ShownMember } from "./debug-vars.ts";
+import { type DebugVarsMember, debugVars } from "./debug-vars.ts";
 import {
   type CheckedMember,
   type CheckReport,
@@ -31,7 +31,7 @@ export interface AccessRules extends BrowserRules {
 }
 
 export interface EndpointOptions {
-  readonly member: (CheckedMember & ShownMember) | StartingMember;
+  readonly member: (CheckedMember & DebugVarsMember) | StartingMember;
   readonly metrics: () => Promise<{ readonly type: string; readonly body: string }>;
   readonly countHealth: (isHealthy: boolean) => void;
   readonly countCheck: CheckReport;
@@ -88,7 +88,7 @@ export async function serveEndpoint(
     return send(response, { status: 405, type: "text/plain; charset=utf-8", body: "Method Not Allowed\n" });
   }
   if (url.pathname === "/metrics") return sendMetrics(options, request, response);
-  await (ui?.(url, request, response) ?? answer(options, url, response));
+  await (ui?.(url, request, response) ?? serveStatusEndpoint(options, url, response));
 }
 
 /** Whether a browser is navigating to the URL. Java's HttpURLConnection also asks for HTML by default. */
@@ -113,18 +113,18 @@ async function sendMetrics(options: EndpointOptions, request: HttpRequest, respo
   response.writeHead(200, { "content-encoding": "gzip" }).end(compressed);
 }
 
-async function answer(
+async function serveStatusEndpoint(
   options: EndpointOptions,
   { pathname, searchParams }: URL,
   response: HttpResponse,
 ): Promise<void> {
   if (pathname === "/version") {
     // Scripts poll this path to learn that a member has started.
-    if (isStarting(options.member)) return sendNotYet(response, options.member);
+    if (isStarting(options.member)) return sendStillStarting(response, options.member);
     const body = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: CLUSTER_VERSION });
     send(response, { status: 200, type: "application/json", body });
   } else if (pathname === "/debug/vars") {
-    if (isStarting(options.member)) return sendNotYet(response, options.member);
+    if (isStarting(options.member)) return sendStillStarting(response, options.member);
     const body = `${JSON.stringify(debugVars(options.member), undefined, 2)}\n`;
     send(response, { status: 200, type: "application/json", body });
   } else if (pathname === "/health") {
@@ -140,7 +140,7 @@ async function answer(
 }
 
 /** Responds with 503 to a request that cannot be served during startup. */
-export function sendNotYet(response: HttpResponse, { startupReason }: StartingMember): void {
+export function sendStillStarting(response: HttpResponse, { startupReason }: StartingMember): void {
   send(response, { status: 503, type: "text/plain; charset=utf-8", body: `${startupReason}\n` });
 }
 

@@ -50,14 +50,14 @@ async function unhealthyReason(
   member: CheckedMember | StartingMember,
   query: URLSearchParams,
 ): Promise<string | undefined> {
-  const isOnlyAlive = query.get("serializable") === "true"; // the liveness probe of etcd before /livez
-  if (isStarting(member)) return isOnlyAlive ? undefined : member.startupReason;
+  const isLivenessOnly = query.get("serializable") === "true"; // the liveness probe of etcd before /livez
+  if (isStarting(member)) return isLivenessOnly ? undefined : member.startupReason;
   const excluded = query.getAll("exclude");
   const alarm = member.alarms.list().find(({ type }) => !excluded.includes(ALARM_NAMES[type]));
   if (alarm !== undefined) return `ALARM ${ALARM_NAMES[alarm.type]}`;
-  if (isOnlyAlive) return undefined;
+  if (isLivenessOnly) return undefined;
   if (member.leader === 0n) return "RAFT NO LEADER";
-  const failure = await failureOf(readLinearizably(member));
+  const failure = await rejectionMessage(readLinearizably(member));
   return failure === undefined ? undefined : `RANGE ERROR:${failure}`;
 }
 
@@ -68,7 +68,7 @@ const CHECKS = {
   data_corruption: ({ alarms, isSuspect = true }) =>
     isSuspect && alarms.list().some(({ type }) => type === "corrupt") ? "alarm activated: CORRUPT" : undefined,
   serializable_read: () => undefined, // any response proves that the member serves local reads
-  linearizable_read: (member) => failureOf(readLinearizably(member)),
+  linearizable_read: (member) => rejectionMessage(readLinearizably(member)),
   non_learner: (member) => (member.isLearner ? "not supported for learner" : undefined),
 } as const satisfies Readonly<Record<string, Check>>;
 
@@ -104,11 +104,11 @@ export async function probe(
   const [, root = "", only] = /^(\/livez|\/readyz)(?:\/([a-z_]+))?$/.exec(path) ?? [];
   const all = PROBES[root];
   if (all === undefined) return undefined;
-  const asked = only === undefined ? all : all.filter((name) => name === only);
-  if (asked.length === 0) return undefined;
+  const requestedChecks = only === undefined ? all : all.filter((name) => name === only);
+  if (requestedChecks.length === 0) return undefined;
   const excluded = query.getAll("exclude");
   const results = await Promise.all(
-    asked
+    requestedChecks
       .filter((name) => !excluded.includes(name))
       .map(async (name) => ({ name, failure: await check(member, { root, name }) })),
   );
@@ -144,7 +144,7 @@ async function readLinearizably(member: CheckedMember): Promise<void> {
   if (conflict !== undefined) throw new Error(conflict);
 }
 
-async function failureOf(promise: Promise<unknown>): Promise<string | undefined> {
+async function rejectionMessage(promise: Promise<unknown>): Promise<string | undefined> {
   try {
     await promise;
     return undefined;

@@ -23,15 +23,15 @@ type Files = Pick<FileSystem, "exists" | "read" | "list" | "inodeOf">;
 
 /** Returns a function that throws DirectoryChangedError if the directories have changed since this call. */
 export function watchDirectories(layout: DataLayout, files: Files): () => void {
-  const [member, log] = [memberSummary(layout, files), logSummary(layout, files)];
+  const [member, log] = [memberFingerprint(layout, files), logSummary(layout, files)];
   return () => {
-    if (memberSummary(layout, files) !== member) throw new DirectoryChangedError(layout.member);
+    if (memberFingerprint(layout, files) !== member) throw new DirectoryChangedError(layout.member);
     if (logSummary(layout, files) !== log) throw new DirectoryChangedError(layout.wal);
   };
 }
 
 /** Fingerprints the member directory. Omits the identity's status flags, which a waiting member changes itself. */
-function memberSummary(layout: DataLayout, files: Files): string {
+function memberFingerprint(layout: DataLayout, files: Files): string {
   if (!files.exists(layout.member)) return "";
   const inode = files.inodeOf(layout.member);
   try {

@@ -79,7 +79,7 @@ export interface MemberIdentity extends ClusterOrigin {
 export class DamagedIdentityError extends ServerConfigError {}
 
 /** The fields of a peer's report that a joining member stores. */
-export function originOf(peer: ClusterOrigin | undefined): ClusterOrigin {
+export function clusterOriginOf(peer: ClusterOrigin | undefined): ClusterOrigin {
   const { backup, restoreToken, epoch, relocation, compactsUnderPressure } = peer ?? {};
   return {
     ...(backup !== undefined && { backup }),
@@ -98,7 +98,7 @@ const hexId = z
 export const backupHash = z.string().regex(/^[0-9a-f]{64}$/);
 const urls = z.array(z.string());
 const members = z.array(z.object({ id: hexId, peerUrls: urls }));
-const mark = z.literal(true).optional();
+const optionalFlag = z.literal(true).optional();
 /** The fields that all format versions share. */
 const headSchema = z.object({ product: z.literal(PRODUCT), version: z.int() });
 const contentSchema = z.object({
@@ -110,20 +110,20 @@ const contentSchema = z.object({
   removed: z.boolean(),
   catchingUp: z.boolean().optional(),
   forced: z.boolean().optional(),
-  forcing: mark,
+  forcing: optionalFlag,
   backup: backupHash.optional(),
   restoreToken: z.string().optional(),
   epoch: hexId.optional(),
   relocation: z.array(z.object({ id: hexId, moveId: hexId, from: urls, to: urls })).optional(),
-  compactsUnderPressure: mark,
+  compactsUnderPressure: optionalFlag,
   peerUrls: urls.optional(),
   moveId: hexId.optional(),
-  isRelocating: mark,
-  isCopy: mark,
+  isRelocating: optionalFlag,
+  isCopy: optionalFlag,
   formerIds: z.array(hexId).optional(),
-  beganWithoutLog: mark,
-  isLearner: mark,
-  forked: mark,
+  beganWithoutLog: optionalFlag,
+  isLearner: optionalFlag,
+  forked: optionalFlag,
   unfit: z.enum(["rolled-back", "corrupt"]).optional(),
 });
 
@@ -135,29 +135,34 @@ export function readIdentity(
   files: Pick<FileSystem, "exists" | "read"> = NODE_FILES,
 ): MemberIdentity | undefined {
   if (!files.exists(file)) return undefined;
-  const json = jsonOf(files.read(file));
-  const damaged = new DamagedIdentityError(`${file} is damaged, or was not written by Keelson`);
+  const json = tryParseJson(files.read(file));
+  const damagedError = new DamagedIdentityError(`${file} is damaged, or was not written by Keelson`);
   const head = headSchema.safeParse(json).data;
-  if (head === undefined) throw damaged;
+  if (head === undefined) throw damagedError;
   if (head.version !== FORMAT_VERSION && head.version !== FORKED_VERSION)
     throw new ServerConfigError(
       `${file} has format version ${head.version}, but this program supports only versions up to ${FORKED_VERSION}; upgrade Keelson`,
     );
   const content = contentSchema.safeParse(json).data;
-  if (!isIntact(json)) throw damaged;
+  if (!isIntact(json)) throw damagedError;
   // With a valid checksum, this is a version mismatch or a bug. Reporting corruption would make automatic repair
   // replace a healthy member.
   if (content === undefined && "checksum" in Object(json))
     throw new ServerConfigError(
       `${file} is intact, but has fields that this program cannot read; start the version that wrote it`,
     );
-  if (content === undefined) throw damaged;
+  if (content === undefined) throw damagedError;
   const { firstMembers, foundMembers, forced, catchingUp, ...rest } = content;
   const optional = {
     ...(forced !== undefined && { forced }),
     ...(catchingUp === true && { catchingUp }),
   };
-  return { ...rest, ...optional, firstMembers: firstMembers.map(unstarted), foundMembers: foundMembers.map(unstarted) };
+  return {
+    ...rest,
+    ...optional,
+    firstMembers: firstMembers.map(unstartedMember),
+    foundMembers: foundMembers.map(unstartedMember),
+  };
 }
 
 /** Serializes an identity, including its checksum. */
@@ -168,8 +173,8 @@ export function identityText(identity: MemberIdentity): string {
     version: identity.forked ? FORKED_VERSION : FORMAT_VERSION,
     clusterId,
     memberId,
-    firstMembers: firstMembers.map(written),
-    foundMembers: foundMembers.map(written),
+    firstMembers: firstMembers.map(storedFields),
+    foundMembers: foundMembers.map(storedFields),
     ...rest,
   };
   const withHexIds = (_: string, value: unknown): unknown => (typeof value === "bigint" ? value.toString(16) : value);
@@ -178,11 +183,11 @@ export function identityText(identity: MemberIdentity): string {
 }
 
 /** A member of which only the address is known. */
-export function unstarted({ id, peerUrls }: Pick<MemberAttributes, "id" | "peerUrls">): MemberAttributes {
+export function unstartedMember({ id, peerUrls }: Pick<MemberAttributes, "id" | "peerUrls">): MemberAttributes {
   return { id, name: "", peerUrls, clientUrls: [] };
 }
 
-function written({ id, peerUrls }: MemberAttributes): Pick<MemberAttributes, "id" | "peerUrls"> {
+function storedFields({ id, peerUrls }: MemberAttributes): Pick<MemberAttributes, "id" | "peerUrls"> {
   return { id, peerUrls };
 }
 
@@ -196,7 +201,7 @@ function checksumOf(text: string): string {
   return crc32c(encodeText(text)).toString(16);
 }
 
-function jsonOf(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -5,24 +5,24 @@ export { DirectoryChangedError, watchDirectories } from "./directory-watch.ts";
 export {
   backupHash,
   type ClusterOrigin,
+  clusterOriginOf,
   DamagedIdentityError,
   type MemberIdentity,
-  originOf,
   readIdentity,
-  unstarted,
+  unstartedMember,
 } from "./identity-file.ts";
 export { type DataLayout, dataLayout, isData, requireUnused } from "./layout.ts";
-export { type Doubt, MemberRecord } from "./member-record.ts";
-export { asideDirectory, moveAside } from "./move-aside.ts";
+export { MemberRecord, type VotingBlocker } from "./member-record.ts";
+export { moveToQuarantine, quarantinePath } from "./move-aside.ts";
 export { deleteProvisionalId, ensureProvisionalId, randomId64, readProvisionalId } from "./provisional-id.ts";
 export {
   beginQuarantine,
   deleteQuarantined,
   expiredQuarantined,
   listQuarantined,
-  movedAsideBytes,
   type QuarantineCause,
   type QuarantinedDirectory,
+  quarantinedBytes,
 } from "./quarantine.ts";
 export { beginReading, resetStartupCrashCount, startupCrashCount } from "./reading-mark.ts";
 export { countRepair, fitsBudget, REPAIRS_PER_DAY_MAX, recentRepairs } from "./repair-budget.ts";

@@ -43,10 +43,10 @@ const INVARIANTS: Readonly<Record<string, (identity: MemberIdentity) => boolean>
   }) => logCreated || (moveId ?? unfit ?? forked) === undefined,
 };
 
-const NO_DOUBTS = { isCopy: undefined, unfit: undefined, forked: undefined };
+const NO_VOTING_BLOCKERS = { isCopy: undefined, unfit: undefined, forked: undefined };
 
 /** A status flag that prevents the member from voting. Only the operator can override it, with command-line flags. */
-export type Doubt = "copy" | "forked" | Unfitness;
+export type VotingBlocker = "copy" | "forked" | Unfitness;
 
 /**
  * A member's identity file. Each transition is durable when it returns. A transition throws a system error if the file
@@ -100,15 +100,21 @@ export class MemberRecord {
   }: {
     peerUrls: readonly string[];
     compactsUnderPressure: boolean;
-  }): readonly Doubt[] {
+  }): readonly VotingBlocker[] {
     assert(!this.#identity.forked, "a diverged member can start only in a new epoch");
-    const doubts = doubtsIn(this.#identity);
+    const blockers = votingBlockersOf(this.#identity);
     const last = this.#identity;
     const compacts = last.compactsUnderPressure ?? (compactsUnderPressure || undefined);
     const isUnchanged = last.peerUrls?.join() === peerUrls.join() && last.compactsUnderPressure === compacts;
-    if (isUnchanged && (last.moveId ?? last.isLearner) === undefined && doubts.length === 0) return [];
-    this.#write({ peerUrls, compactsUnderPressure: compacts, moveId: undefined, isLearner: undefined, ...NO_DOUBTS });
-    return doubts;
+    if (isUnchanged && (last.moveId ?? last.isLearner) === undefined && blockers.length === 0) return [];
+    this.#write({
+      peerUrls,
+      compactsUnderPressure: compacts,
+      moveId: undefined,
+      isLearner: undefined,
+      ...NO_VOTING_BLOCKERS,
+    });
+    return blockers;
   }
 
   /** The member has caught up with its cluster for the first time. */
@@ -144,11 +150,11 @@ export class MemberRecord {
    * used with peers of the old epoch. Clears and returns the flags that prevented voting, because the new cluster has
    * no other member that could replace this one.
    */
-  beganForcing(epoch: bigint, relocation: Relocation | undefined): readonly Doubt[] {
+  beganForcing(epoch: bigint, relocation: Relocation | undefined): readonly VotingBlocker[] {
     assert(!this.#identity.forcing, "--force-new-cluster must choose its epoch only once");
-    const doubts = doubtsIn(this.#identity);
-    this.#write({ epoch, forcing: true, relocation, isRelocating: relocation && true, ...NO_DOUBTS });
-    return doubts;
+    const blockers = votingBlockersOf(this.#identity);
+    this.#write({ epoch, forcing: true, relocation, isRelocating: relocation && true, ...NO_VOTING_BLOCKERS });
+    return blockers;
   }
 
   /** Records a startup without --force-new-cluster that did not open the log, so that the flag can apply again. */
@@ -198,6 +204,6 @@ export class MemberRecord {
   }
 }
 
-function doubtsIn({ isCopy, unfit, forked }: MemberIdentity): readonly Doubt[] {
-  return [isCopy && ("copy" as const), forked && ("forked" as const), unfit].filter((doubt) => doubt !== undefined);
+function votingBlockersOf({ isCopy, unfit, forked }: MemberIdentity): readonly VotingBlocker[] {
+  return [isCopy && ("copy" as const), forked && ("forked" as const), unfit].filter((blocker) => blocker !== undefined);
 }

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";
 import { dataLayout } from "./layout.ts";
-import { asideDirectory, moveAside } from "./move-aside.ts";
+import { moveToQuarantine, quarantinePath } from "./move-aside.ts";
 
 test("quarantine moves the identity file last, after a sync, so that a crash never orphans data", async () => {
   const layout = dataLayout({ dataDir: temporaryDirectory(), walDir: undefined });
@@ -22,8 +22,8 @@ test("quarantine moves the identity file last, after a sync, so that a crash nev
       if (directory === layout.member) steps.push("sync");
     },
   };
-  const aside = asideDirectory(layout, "removed", files);
-  await moveAside(layout, aside, files);
+  const aside = quarantinePath(layout, "removed", files);
+  await moveToQuarantine(layout, aside, files);
   assert.deepEqual(steps, ["move 1.wal", "move store", "sync", "move identity.json", "sync"]);
   assert.deepEqual(readdirSync(aside).sort(), ["identity.json", "store", "wal"]);
 });
@@ -33,6 +33,6 @@ test("quarantine leaves older quarantined data and the repair history in place i
   const layout = dataLayout({ dataDir, walDir: dataDir });
   for (const directory of [layout.store, `${layout.member}.forked-1`]) mkdirSync(directory, { recursive: true });
   for (const file of [layout.identity, layout.repairs, path.join(layout.wal, "1.wal")]) writeFileSync(file, "");
-  await moveAside(layout, asideDirectory(layout, "removed-2", NODE_FILES), NODE_FILES);
+  await moveToQuarantine(layout, quarantinePath(layout, "removed-2", NODE_FILES), NODE_FILES);
   assert.deepEqual(readdirSync(dataDir).sort(), ["member", "member.forked-1", "member.removed-2", "repairs"]);
 });

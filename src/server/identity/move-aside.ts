@@ -3,30 +3,33 @@
 import path from "node:path";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { type DataLayout, isData } from "./layout.ts";
-import { outlastsRepairs } from "./quarantine.ts";
+import { survivesRepairs } from "./quarantine.ts";
 
-/** Returns the quarantine directory, `member.LABEL`. The result is stable across crashes until `moveAside` finishes. */
-export function asideDirectory({ member, identity }: DataLayout, label: string, files: FileSystem): string {
-  let aside = `${member}.${label}`;
+/**
+ * Returns the quarantine directory, `member.LABEL`. The result is stable across crashes until `moveToQuarantine`
+ * finishes.
+ */
+export function quarantinePath({ member, identity }: DataLayout, label: string, files: FileSystem): string {
+  let target = `${member}.${label}`;
   // The name may be taken if the same files were restored from a volume snapshot.
-  for (let n = 2; files.exists(path.join(aside, path.basename(identity))); n++) aside = `${member}.${label}-${n}`;
-  return aside;
+  for (let n = 2; files.exists(path.join(target, path.basename(identity))); n++) target = `${member}.${label}-${n}`;
+  return target;
 }
 
 /**
- * Moves the member's files to `aside`. The locks stay in place. The identity moves last, so that a start after a crash
- * finds a removed member again, and moves the rest.
+ * Moves the member's files to `quarantineDir`. The locks stay in place. The identity moves last, so that a start after
+ * a crash finds a removed member again, and moves the rest.
  */
-export async function moveAside(layout: DataLayout, aside: string, files: FileSystem): Promise<void> {
+export async function moveToQuarantine(layout: DataLayout, quarantineDir: string, files: FileSystem): Promise<void> {
   const { member, wal, identity } = layout;
   // --wal-dir may be the data directory itself.
-  const lasting = files
+  const keptFiles = files
     .list(wal)
     .map((name) => path.join(wal, name))
-    .filter((file) => outlastsRepairs(layout, file));
-  await moveFiles(wal, { to: path.join(aside, "wal"), except: [identity, ...lasting] }, files);
-  await moveFiles(member, { to: aside, except: [identity, wal] }, files);
-  await moveFiles(member, { to: aside, except: [wal] }, files);
+    .filter((file) => survivesRepairs(layout, file));
+  await moveFiles(wal, { to: path.join(quarantineDir, "wal"), except: [identity, ...keptFiles] }, files);
+  await moveFiles(member, { to: quarantineDir, except: [identity, wal] }, files);
+  await moveFiles(member, { to: quarantineDir, except: [wal] }, files);
 }
 
 async function moveFiles(

@@ -14,7 +14,7 @@ export function ensureProvisionalId(layout: Directory, files: FileSystem, runtim
   const present = readProvisionalId(layout, files);
   if (present !== undefined) return present;
   const id = randomId64(runtime);
-  writeDurably(fileIn(layout), `${id.toString(16).padStart(16, "0")}\n`, files);
+  writeDurably(provisionalIdPath(layout), `${id.toString(16).padStart(16, "0")}\n`, files);
   return id;
 }
 
@@ -25,7 +25,7 @@ export function randomId64({ randomBytes }: Runtime): bigint {
 
 /** Returns the provisional ID, or undefined if there is none. Throws ServerConfigError if its file is corrupt. */
 export function readProvisionalId(layout: Directory, files: Pick<FileSystem, "exists" | "read">): bigint | undefined {
-  const file = fileIn(layout);
+  const file = provisionalIdPath(layout);
   if (!files.exists(file)) return undefined;
   const text = files.read(file);
   if (!/^[0-9a-f]{16}\n$/.test(text)) throw new ServerConfigError(`${file} is damaged; delete it`);
@@ -37,12 +37,12 @@ export function readProvisionalId(layout: Directory, files: Pick<FileSystem, "ex
  * that file is lost later.
  */
 export function deleteProvisionalId(layout: Directory, files: FileSystem): void {
-  const file = fileIn(layout);
+  const file = provisionalIdPath(layout);
   if (!files.exists(file)) return;
   files.remove(file);
   files.sync(layout.member);
 }
 
-function fileIn({ member }: Directory): string {
+function provisionalIdPath({ member }: Directory): string {
   return path.join(member, "drawn-id");
 }

@@ -12,8 +12,8 @@ import {
   deleteQuarantined,
   expiredQuarantined,
   listQuarantined,
-  movedAsideBytes,
   type QuarantineCause,
+  quarantinedBytes,
 } from "./quarantine.ts";
 
 const IDENTITY = { clusterId: 7n, memberId: 1n, firstMembers: [], foundMembers: [], logCreated: true, removed: true };
@@ -67,5 +67,5 @@ test("quarantine cleanup keeps incomplete and unrelated directories, and finishe
   mkdirSync(`${layout.member}.removed-1`);
   writeFileSync(`${layout.member}.removed-1/store`, randomBytes(1 << 16));
   assert.deepEqual(await keep(0), ["mine", "removed-1"]);
-  assert.ok((await movedAsideBytes(layout, NODE_FILES)) > 0);
+  assert.ok((await quarantinedBytes(layout, NODE_FILES)) > 0);
 });

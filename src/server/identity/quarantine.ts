@@ -29,71 +29,72 @@ type Layout = Pick<DataLayout, "member" | "identity" | "movedAside">;
 
 /** Returns the completely quarantined directories, newest first. */
 export function listQuarantined(layout: Layout, files: FileSystem): readonly QuarantinedDirectory[] {
-  const noted = readQuarantineList(layout, files);
-  const copies = quarantineDirectories(layout, files).flatMap((directory) => {
+  const listEntries = readQuarantineList(layout, files);
+  const directories = quarantineDirectories(layout, files).flatMap((directory) => {
     const identity = path.join(directory, path.basename(layout.identity));
     if (!files.exists(identity)) return [];
-    const line = noted.findIndex((copy) => copy.directory === directory);
-    const cause = noted[line]?.cause ?? causeByMarks(identity, files);
+    const line = listEntries.findIndex((copy) => copy.directory === directory);
+    const cause = listEntries[line]?.cause ?? inferCause(identity, files);
     return { directory, cause, line, modifiedMs: files.modifiedMs(identity) };
   });
-  return copies.sort((one, other) => other.line - one.line || other.modifiedMs - one.modifiedMs);
+  return directories.sort((one, other) => other.line - one.line || other.modifiedMs - one.modifiedMs);
 }
 
 /** Creates a quarantine directory and records its cause, unless an interrupted startup has already done so. */
 export function beginQuarantine(
   layout: Layout,
-  copy: QuarantinedDirectory & { readonly cause: QuarantineCause },
+  entry: QuarantinedDirectory & { readonly cause: QuarantineCause },
   files: FileSystem,
 ): void {
-  const noted = readQuarantineList(layout, files);
-  if (noted.some(({ directory }) => directory === copy.directory)) return;
-  const lines = [...noted, copy].map(({ directory, cause }) => `${path.basename(directory)} ${cause}\n`);
+  const listEntries = readQuarantineList(layout, files);
+  if (listEntries.some(({ directory }) => directory === entry.directory)) return;
+  const lines = [...listEntries, entry].map(({ directory, cause }) => `${path.basename(directory)} ${cause}\n`);
   writeDurably(layout.movedAside, lines.join(""), files);
-  files.makeDirectory(copy.directory);
+  files.makeDirectory(entry.directory);
 }
 
 /** Whether a data directory entry must survive a repair: a quarantined directory, their list, or the repair history. */
-export function outlastsRepairs(layout: DataLayout, file: string): boolean {
-  const isCopy = NAME.test(path.basename(file)) || path.basename(file) === DELETING;
+export function survivesRepairs(layout: DataLayout, file: string): boolean {
+  const isQuarantined = NAME.test(path.basename(file)) || path.basename(file) === DELETING;
   return (
-    [layout.repairs, layout.movedAside].includes(file) || (isCopy && path.dirname(file) === path.dirname(layout.member))
+    [layout.repairs, layout.movedAside].includes(file) ||
+    (isQuarantined && path.dirname(file) === path.dirname(layout.member))
   );
 }
 
 /**
- * Returns the directories to delete so that `max` remain. `copies` is ordered newest first. Diverged directories are
- * always kept, because they may hold the only copy of acknowledged writes. So is the newest corrupt directory, which is
- * needed for diagnosis.
+ * Returns the directories to delete so that `max` remain. `directories` is ordered newest first. Diverged directories
+ * are always kept, because they may hold the only copy of acknowledged writes. So is the newest corrupt directory,
+ * which is needed for diagnosis.
  */
 export function expiredQuarantined(
-  copies: readonly QuarantinedDirectory[],
+  directories: readonly QuarantinedDirectory[],
   max: number,
 ): readonly QuarantinedDirectory[] {
-  const damaged = copies.find(({ cause }) => cause === "damaged");
-  const perhapsDamaged = copies.find(({ cause }) => cause === "damaged" || cause === undefined);
-  const unforked = copies.filter(({ cause }) => cause !== "forked");
-  return unforked.slice(max).filter((copy) => copy !== damaged && copy !== perhapsDamaged);
+  const damaged = directories.find(({ cause }) => cause === "damaged");
+  const perhapsDamaged = directories.find(({ cause }) => cause === "damaged" || cause === undefined);
+  const unforked = directories.filter(({ cause }) => cause !== "forked");
+  return unforked.slice(max).filter((entry) => entry !== damaged && entry !== perhapsDamaged);
 }
 
 /** Deletes quarantined directories, and finishes any interrupted deletion. Calls `onDeleted` for each directory. */
 export async function deleteQuarantined(
   { member }: Layout,
-  copies: readonly QuarantinedDirectory[],
+  directories: readonly QuarantinedDirectory[],
   { files, onDeleted }: { readonly files: FileSystem; readonly onDeleted: (copy: QuarantinedDirectory) => void },
 ): Promise<void> {
   const deleting = path.join(path.dirname(member), DELETING);
   await files.removeTree(deleting);
-  for (const copy of copies) {
-    files.rename(copy.directory, deleting);
+  for (const entry of directories) {
+    files.rename(entry.directory, deleting);
     files.sync(path.dirname(member));
     await files.removeTree(deleting);
-    onDeleted(copy);
+    onDeleted(entry);
   }
 }
 
 /** Returns the disk usage of all quarantined directories, including incomplete ones. */
-export async function movedAsideBytes(layout: Layout, files: FileSystem): Promise<number> {
+export async function quarantinedBytes(layout: Layout, files: FileSystem): Promise<number> {
   let bytes = await files.sizeOf(path.join(path.dirname(layout.member), DELETING));
   for (const directory of quarantineDirectories(layout, files)) bytes += await files.sizeOf(directory);
   return bytes;
@@ -117,7 +118,7 @@ function quarantineDirectories({ member }: Layout, files: FileSystem): readonly 
   return names.filter((name) => NAME.test(name)).map((name) => path.join(parent, name));
 }
 
-function causeByMarks(file: string, files: FileSystem): QuarantineCause | undefined {
+function inferCause(file: string, files: FileSystem): QuarantineCause | undefined {
   if (path.basename(path.dirname(file)).startsWith("member.forked")) return "forked";
   try {
     const { forked, unfit, moveId } = readIdentity(file, files) ?? {};

@@ -6,12 +6,12 @@ import path from "node:path";
 import { messageOf } from "../../base/index.ts";
 import type { FileSystem } from "../../db/adapters/files/index.ts";
 import { StorageError } from "../../db/wal/index.ts";
-import { inheritOwnerNow } from "../../platform/files/index.ts";
+import { inheritOwnerSync } from "../../platform/files/index.ts";
 import type { DataLayout } from "./layout.ts";
 
-const MARK_FILE = "reading";
+const MARKER_FILE = "reading";
 
-interface ReadingMark {
+interface ReadingMarker {
   /** Whether the previous startup crashed or was killed while reading the data files. */
   readonly wasInterrupted: boolean;
   readonly end: () => void;
@@ -22,8 +22,8 @@ export function startupCrashCount(
   { member }: Pick<DataLayout, "member">,
   files: Pick<FileSystem, "exists" | "read">,
 ): number {
-  const mark = path.join(member, MARK_FILE);
-  return files.exists(mark) ? files.read(mark).length : 0;
+  const markerFile = path.join(member, MARKER_FILE);
+  return files.exists(markerFile) ? files.read(markerFile).length : 0;
 }
 
 /** Resets the crash count, so that the next startup tries to read the data files again. */
@@ -31,27 +31,27 @@ export function resetStartupCrashCount(
   { member }: Pick<DataLayout, "member">,
   files: Pick<FileSystem, "exists" | "remove">,
 ): void {
-  const mark = path.join(member, MARK_FILE);
-  if (files.exists(mark)) files.remove(mark);
+  const markerFile = path.join(member, MARKER_FILE);
+  if (files.exists(markerFile)) files.remove(markerFile);
 }
 
 /** Creates or extends the marker. Call `end` once the data files have been read or rejected. Throws StorageError. */
-export function beginReading({ member }: Pick<DataLayout, "member">): ReadingMark {
-  const mark = path.join(member, MARK_FILE);
+export function beginReading({ member }: Pick<DataLayout, "member">): ReadingMarker {
+  const markerFile = path.join(member, MARKER_FILE);
   // An empty marker means that the disk was full, and that the previous startup read nothing.
-  const wasInterrupted = existsSync(mark) && statSync(mark).size > 0;
+  const wasInterrupted = existsSync(markerFile) && statSync(markerFile).size > 0;
   try {
-    appendFileSync(mark, "\n");
+    appendFileSync(markerFile, "\n");
   } catch (error) {
-    throw new StorageError(`cannot write ${mark}: ${messageOf(error)}`, {
+    throw new StorageError(`cannot write ${markerFile}: ${messageOf(error)}`, {
       cause: error,
     });
   } finally {
-    inheritOwnerNow(mark);
+    inheritOwnerSync(markerFile);
   }
   const end = (): void => {
     process.off("exit", end);
-    rmSync(mark, { force: true });
+    rmSync(markerFile, { force: true });
   };
   process.on("exit", end); // a clean exit, after a signal for example, doesn't indicate damage
   return { wasInterrupted, end };

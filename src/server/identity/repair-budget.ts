@@ -31,16 +31,16 @@ export function recentRepairs(
 /** Whether the limit allows this repair. A repair that was already counted before a crash is always allowed. */
 export function fitsBudget(layout: Layout, repair: Repair, files: FileSystem): boolean {
   const recent = recentRepairs(layout, repair.atMs, files);
-  return recent.length < REPAIRS_PER_DAY_MAX || isAmong(recent, repair);
+  return recent.length < REPAIRS_PER_DAY_MAX || isRecorded(recent, repair);
 }
 
 /** Counts a repair durably, and forgets those that are older than a day. */
 export function countRepair(layout: Layout, repair: Repair, files: FileSystem): void {
   const recent = recentRepairs(layout, repair.atMs, files);
   const line = `${new Date(repair.atMs).toISOString()} ${repair.formerId ?? "unknown"}`;
-  if (!isAmong(recent, repair)) writeDurably(layout.repairs, `${[...recent, line].join("\n")}\n`, files);
+  if (!isRecorded(recent, repair)) writeDurably(layout.repairs, `${[...recent, line].join("\n")}\n`, files);
 }
 
-function isAmong(lines: readonly string[], { formerId }: Repair): boolean {
+function isRecorded(lines: readonly string[], { formerId }: Repair): boolean {
   return formerId !== undefined && lines.some((line) => line.endsWith(` ${formerId}`));
 }

@@ -12,7 +12,7 @@ import { constants, fstatSync, mkdirSync, openSync, statSync, write, writeSync }
 import path from "node:path";
 import { isatty } from "node:tty";
 import type { DestinationStream } from "pino";
-import { inheritOwnerNow } from "../../platform/files/index.ts";
+import { inheritOwnerSync } from "../../platform/files/index.ts";
 
 /** A line is accepted while the queue is shorter than this, however long the line is. */
 const QUEUED_BYTES_MAX = 1024 * 1024;
@@ -21,7 +21,7 @@ const PRIORITY_QUEUED_BYTES_MAX = 64 * 1024 * 1024;
 const BATCH_BYTES = 1024 * 1024;
 const RETRY_MS = 100;
 /** How long an exit waits for the last lines. */
-const LAST_LINES_MS = 1000;
+const FLUSH_TIMEOUT_MS = 1000;
 /** A write to a file that takes longer counts as hung. */
 const HUNG_MS = 500;
 
@@ -31,7 +31,7 @@ export interface OutputListener {
 }
 
 /** `mode` applies to a new file, minus the umask. */
-export type OutputPlace = "stdout" | "stderr" | { readonly file: string; readonly mode: number };
+export type OutputDestination = "stdout" | "stderr" | { readonly file: string; readonly mode: number };
 
 interface Target {
   readonly fd: number;
@@ -49,7 +49,7 @@ export class LogOutput implements DestinationStream {
   #retry: NodeJS.Timeout | undefined;
   #dropped = 0;
   #unreported = { lines: 0, withPriority: 0 };
-  #idle: (() => void)[] = [];
+  #drainWaiters: (() => void)[] = [];
 
   /** Use `openOutput`. */
   constructor(target: Target, listener: OutputListener) {
@@ -81,8 +81,8 @@ export class LogOutput implements DestinationStream {
   written(): Promise<void> {
     if (this.#queuedBytes === 0 && this.#inFlight === undefined) return Promise.resolve();
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, LAST_LINES_MS);
-      this.#idle.push(() => {
+      const timer = setTimeout(resolve, FLUSH_TIMEOUT_MS);
+      this.#drainWaiters.push(() => {
         clearTimeout(timer);
         resolve();
       });
@@ -115,7 +115,7 @@ export class LogOutput implements DestinationStream {
         return;
       }
     }
-    this.#allWritten();
+    this.#onDrained();
   }
 
   #writeInThread(): void {
@@ -126,16 +126,16 @@ export class LogOutput implements DestinationStream {
       this.#requeue(bytes.subarray(error === null ? length : 0));
       if (error !== null) this.#retryLater();
       else if (this.#queuedBytes > 0) this.#writeInThread();
-      else this.#allWritten();
+      else this.#onDrained();
     });
   }
 
   /** The first entries of the queue, up to BATCH_BYTES, so that a retry doesn't copy a long queue. */
   #takeBatch(): Buffer {
     let bytes = 0;
-    const end = this.#queue.findIndex(({ length }, at) => {
+    const end = this.#queue.findIndex(({ length }, index) => {
       bytes += length;
-      return at > 0 && bytes > BATCH_BYTES;
+      return index > 0 && bytes > BATCH_BYTES;
     });
     const lines = this.#queue.splice(0, end < 0 ? this.#queue.length : end);
     const batch = lines.length === 1 && lines[0] ? lines[0] : Buffer.concat(lines);
@@ -156,8 +156,8 @@ export class LogOutput implements DestinationStream {
     }, RETRY_MS).unref();
   }
 
-  #allWritten(): void {
-    for (const resolve of this.#idle.splice(0)) resolve();
+  #onDrained(): void {
+    for (const resolve of this.#drainWaiters.splice(0)) resolve();
     const { lines, withPriority } = this.#unreported;
     if (lines === 0) return;
     this.#unreported = { lines: 0, withPriority: 0 };
@@ -169,26 +169,26 @@ export class LogOutput implements DestinationStream {
  * Opens "stdout", "stderr" or a file, and creates the file's directories. Throws the system's error if it cannot be
  * written.
  */
-export function openOutput(output: OutputPlace, listener: OutputListener): LogOutput {
+export function openOutput(output: OutputDestination, listener: OutputListener): LogOutput {
   const target = typeof output === "object" ? openFile(output) : standardStream(output);
   return new LogOutput(target, listener);
 }
 
-function openFile({ file, mode }: Exclude<OutputPlace, string>): Target {
+function openFile({ file, mode }: Exclude<OutputDestination, string>): Target {
   mkdirSync(path.dirname(file), { recursive: true });
   const { O_APPEND, O_CREAT, O_NOCTTY, O_NONBLOCK, O_RDWR, O_WRONLY } = constants;
-  const kind = statSync(file, { throwIfNoEntry: false });
+  const stats = statSync(file, { throwIfNoEntry: false });
   // Opening a named pipe write-only fails unless it has a reader. With O_RDWR, lines are buffered until one appears.
-  const access = kind?.isFIFO() === true ? O_RDWR : O_WRONLY;
+  const access = stats?.isFIFO() === true ? O_RDWR : O_WRONLY;
   const fd = openSync(file, access | O_APPEND | O_CREAT | O_NOCTTY | O_NONBLOCK, mode);
-  if (kind === undefined) inheritOwnerNow(file);
-  return { fd, isNonBlocking: kind !== undefined && !kind.isFile() };
+  if (stats === undefined) inheritOwnerSync(file);
+  return { fd, isNonBlocking: stats !== undefined && !stats.isFile() };
 }
 
 function standardStream(name: "stdout" | "stderr"): Target {
   const fd = name === "stdout" ? 1 : 2;
-  const kind = fstatSync(fd);
-  if (kind.isFile()) return { fd, isNonBlocking: false };
+  const stats = fstatSync(fd);
+  if (stats.isFile()) return { fd, isNonBlocking: false };
   try {
     // Opened again, because O_NONBLOCK would apply to every process that shares the descriptor.
     const { O_NOCTTY, O_NONBLOCK, O_WRONLY } = constants;

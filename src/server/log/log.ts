@@ -6,7 +6,7 @@ import type { LogEvent } from "../../db/member/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { callerAt } from "./log-caller.ts";
-import { type LogOutput, type OutputPlace, openOutput } from "./log-output.ts";
+import { type LogOutput, type OutputDestination, openOutput } from "./log-output.ts";
 
 export type { Logger } from "pino";
 
@@ -42,7 +42,7 @@ export type LogReader =
   | { readonly frame: (line: LogLine) => string };
 
 type Labels = Pick<LogLine, "level" | "event">;
-type Output = (text: string, about: Labels & { readonly hasPriority?: boolean }) => void;
+type Output = (text: string, labels: Labels & { readonly hasPriority?: boolean }) => void;
 
 /** Opens the outputs of --log-outputs. Throws ServerConfigError. */
 export function openLog(
@@ -57,28 +57,28 @@ export function openLog(
   const level = logLevel === "panic" ? "fatal" : logLevel;
   const outputs: LogOutput[] = [];
   const open = (name: string, flag: string, fileMode: number): Output => {
-    const place = placeOf(name, fileMode);
-    if (typeof place === "string" && reader && "forward" in reader)
-      return (text, about) => reader.forward({ ...about, text, stream: place });
+    const destination = destinationOf(name, fileMode);
+    if (typeof destination === "string" && reader && "forward" in reader)
+      return (text, labels) => reader.forward({ ...labels, text, stream: destination });
     const recovered = (lines: number, writes: number): void =>
       logger.warn(
         { output: name, lines, ...(writes > 0 && { writes }) },
         "dropped log lines: the output did not accept them",
       );
     try {
-      const output = openOutput(place, { recovered });
+      const output = openOutput(destination, { recovered });
       outputs.push(output);
-      if (typeof place === "string" && reader && "frame" in reader)
-        return (text, about) => output.write(reader.frame({ ...about, text, stream: place }), about);
-      return (text, about) => output.write(`${text}\n`, about);
+      if (typeof destination === "string" && reader && "frame" in reader)
+        return (text, labels) => output.write(reader.frame({ ...labels, text, stream: destination }), labels);
+      return (text, labels) => output.write(`${text}\n`, labels);
     } catch (error) {
       throw new ServerConfigError(`--${flag}: cannot write to ${name}: ${messageOf(error)}`);
     }
   };
   const logs = logOutputs.map((name) => open(name, "log-outputs", 0o666));
   // The access log names users and keys, so only its owner may read it.
-  const accesses = accessLog === "" ? undefined : open(accessLog, "access-log", 0o600);
-  const streams = logs.map((output): StreamEntry => ({ level, stream: formatting(output, logFormat) }));
+  const accessOutput = accessLog === "" ? undefined : open(accessLog, "access-log", 0o600);
+  const streams = logs.map((output): StreamEntry => ({ level, stream: formattingStream(output, logFormat) }));
   const formatters = { level: (label: string) => ({ level: label }) };
   const timestamp = (): string => `,"ts":"${new Date().toISOString()}"`;
   // The stack begins with the message, this function, and two frames of pino.
@@ -86,7 +86,7 @@ export function openLog(
   const logger = pino({ level, base: null, messageKey: "msg", timestamp, formatters, mixin }, multistream(streams));
   return {
     logger,
-    accessed: accesses && ((event) => writeAccess(accesses, event)),
+    accessed: accessOutput && ((event) => writeAccess(accessOutput, event)),
     droppedLines: () => outputs.reduce((sum, { droppedLines }) => sum + droppedLines, 0),
     written: async () => void (await Promise.all(outputs.map((output) => output.written()))),
     writeLast: () => outputs.map((output) => output.writeLast()).every(Boolean),
@@ -110,7 +110,7 @@ function writeAccess(output: Output, { isWrite, ...event }: AccessEvent): void {
   output(printable(JSON.stringify({ ts: new Date().toISOString(), ...event })), { hasPriority: isWrite });
 }
 
-function placeOf(output: string, mode: number): OutputPlace {
+function destinationOf(output: string, mode: number): OutputDestination {
   if (output === "stdout") return "stdout";
   return output === "stderr" || output === "default" || output === "systemd/journal"
     ? "stderr"
@@ -120,7 +120,7 @@ function placeOf(output: string, mode: number): OutputPlace {
 /** A line as pino writes it. */
 type Fields = Labels & Readonly<Record<string, unknown>>;
 
-function formatting(output: Output, format: ServerConfig["logFormat"]): DestinationStream {
+function formattingStream(output: Output, format: ServerConfig["logFormat"]): DestinationStream {
   return {
     write(json: string) {
       const fields: Fields = JSON.parse(json);

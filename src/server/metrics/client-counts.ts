@@ -14,7 +14,7 @@ export class ClientBytes {
   readonly #sockets = new Set<Socket>();
 
   /** Starts counting a socket's traffic, including bytes already transferred. Repeated calls have no effect. */
-  follow(socket: Socket): void {
+  track(socket: Socket): void {
     if (this.#sockets.has(socket) || socket.destroyed) return;
     this.#sockets.add(socket);
     socket.once("close", () => {
@@ -52,13 +52,13 @@ export class ClientVersions {
     });
   }
 
-  count(named: string | undefined, type: "unary" | "stream"): void {
-    const counts = this.#counts.get(named ?? UNKNOWN) ?? this.#add(named ?? UNKNOWN);
+  count(reportedVersion: string | undefined, type: "unary" | "stream"): void {
+    const counts = this.#counts.get(reportedVersion ?? UNKNOWN) ?? this.#add(reportedVersion ?? UNKNOWN);
     counts[type]++;
   }
 
-  #add(named: string): Record<"unary" | "stream", number> {
-    const version = VERSION.test(named) && this.#counts.size < VERSIONS_MAX ? named : UNKNOWN;
+  #add(reportedVersion: string): Record<"unary" | "stream", number> {
+    const version = VERSION.test(reportedVersion) && this.#counts.size < VERSIONS_MAX ? reportedVersion : UNKNOWN;
     const counts = this.#counts.get(version) ?? { unary: 0, stream: 0 };
     this.#counts.set(version, counts);
     return counts;

@@ -58,11 +58,11 @@ interface PeerCounts {
 }
 
 type Kind = "gauge" | "counter";
-type Reading = readonly [name: string, kind: Kind, help: string, read: (sample: MemberSample) => number];
+type SampledMetric = readonly [name: string, kind: Kind, help: string, read: (sample: MemberSample) => number];
 
-const COUNTED_BYTES = "Bytes of the store that count against the quota.";
+const STORE_BYTES_HELP = "Bytes of the store that count against the quota.";
 
-const READINGS: readonly Reading[] = [
+const SAMPLED_METRICS: readonly SampledMetric[] = [
   [
     "etcd_server_is_leader",
     "gauge",
@@ -128,9 +128,9 @@ const READINGS: readonly Reading[] = [
   ],
   // etcd's alert rules divide these by the quota to predict when writes stop. etcd's quota applies to the file size,
   // but Keelson's applies to the stored rows, so the row size is reported here.
-  ["etcd_mvcc_db_total_size_in_bytes", "gauge", COUNTED_BYTES, (sample) => sample.storeBytes],
-  ["etcd_mvcc_db_total_size_in_use_in_bytes", "gauge", COUNTED_BYTES, (sample) => sample.storeBytes],
-  ["etcd_debugging_mvcc_db_total_size_in_bytes", "gauge", COUNTED_BYTES, (sample) => sample.storeBytes],
+  ["etcd_mvcc_db_total_size_in_bytes", "gauge", STORE_BYTES_HELP, (sample) => sample.storeBytes],
+  ["etcd_mvcc_db_total_size_in_use_in_bytes", "gauge", STORE_BYTES_HELP, (sample) => sample.storeBytes],
+  ["etcd_debugging_mvcc_db_total_size_in_bytes", "gauge", STORE_BYTES_HELP, (sample) => sample.storeBytes],
   ["keelson_store_file_bytes", "gauge", "Size of the store's files, with free space.", ({ status }) => status.dbSize],
   [
     "keelson_store_file_in_use_bytes",
@@ -160,7 +160,7 @@ const READINGS: readonly Reading[] = [
     "Events queued for watchers.",
     ({ watching }) => watching.pendingEvents,
   ],
-  ...["etcd_mvcc", "etcd_debugging_mvcc"].flatMap((prefix): Reading[] => [
+  ...["etcd_mvcc", "etcd_debugging_mvcc"].flatMap((prefix): SampledMetric[] => [
     [`${prefix}_put_total`, "counter", "Puts applied.", ({ operations }) => operations.puts],
     [`${prefix}_delete_total`, "counter", "Keys deleted.", ({ operations }) => operations.deletes],
     [`${prefix}_txn_total`, "counter", "Transactions applied.", ({ operations }) => operations.txns],
@@ -186,9 +186,9 @@ const READINGS: readonly Reading[] = [
   ["os_fd_limit", "gauge", "Maximum number of open files.", () => openFilesMax() ?? 0],
 ];
 
-type PeerReading = readonly [name: string, label: "To" | "From", help: string, read: (counts: PeerCounts) => number];
+type PeerMetric = readonly [name: string, label: "To" | "From", help: string, read: (counts: PeerCounts) => number];
 
-const PEER_READINGS: readonly PeerReading[] = [
+const PEER_METRICS: readonly PeerMetric[] = [
   ["etcd_network_peer_sent_bytes_total", "To", "Bytes sent to a peer.", ({ sentBytes }) => sentBytes],
   ["etcd_network_peer_received_bytes_total", "From", "Bytes received from a peer.", (counts) => counts.receivedBytes],
   ["etcd_network_peer_sent_failures_total", "To", "Failed connections to a peer.", (counts) => counts.sendFailures],
@@ -201,7 +201,7 @@ const PEER_READINGS: readonly PeerReading[] = [
 ];
 
 type Labels = Readonly<Record<string, string>>;
-type LabelledReading = readonly [
+type LabelledMetric = readonly [
   name: string,
   labelNames: readonly string[],
   help: string,
@@ -209,7 +209,7 @@ type LabelledReading = readonly [
 ];
 
 /** Gauges with the value 1 for each item that exists. */
-const LABELLED_READINGS: readonly LabelledReading[] = [
+const LABELLED_METRICS: readonly LabelledMetric[] = [
   [
     "keelson_store_engine_info",
     ["engine"],
@@ -248,7 +248,7 @@ export class MemberMetrics {
   /** Undefined while the member starts. */
   #sample: (() => MemberSample) | undefined;
   /** The sample that all metrics of one scrape share, because sampling visits every lease and watch stream. */
-  #shared: MemberSample | undefined;
+  #cachedSample: MemberSample | undefined;
   readonly walSync = new FrequentHistogram(this.registry, {
     name: "etcd_disk_wal_fsync_duration_seconds",
     help: "Time to write and sync the write-ahead log.",
@@ -269,13 +269,13 @@ export class MemberMetrics {
   });
   readonly healthSuccess = this.#counter("etcd_server_health_success", "Successful health checks.");
   readonly healthFailures = this.#counter("etcd_server_health_failures", "Failed health checks.");
-  readonly #check = new Gauge({
+  readonly #checkGauge = new Gauge({
     name: "etcd_server_healthcheck",
     help: "1 if this check of /livez or /readyz succeeded the last time, otherwise 0.",
     labelNames: ["type", "name"],
     registers: [this.registry],
   });
-  readonly #checks = new Counter({
+  readonly #checkCounter = new Counter({
     name: "etcd_server_healthchecks_total",
     help: "Checks of /livez and /readyz.",
     labelNames: ["type", "name", "status"],
@@ -302,10 +302,10 @@ export class MemberMetrics {
       registers: [this.registry],
       collect: () => hasLeader.set(Number((this.#sample?.().leader ?? 0n) !== 0n)),
     });
-    this.#label("etcd_server_version", "server_version", versions.server);
-    this.#label("etcd_cluster_version", "cluster_version", versions.cluster.split(".", 2).join("."));
-    this.#label("keelson_version", "version", versions.keelson);
-    this.#count(
+    this.#addInfoMetric("etcd_server_version", "server_version", versions.server);
+    this.#addInfoMetric("etcd_cluster_version", "cluster_version", versions.cluster.split(".", 2).join("."));
+    this.#addInfoMetric("keelson_version", "version", versions.keelson);
+    this.#addSampledCounter(
       "keelson_log_lines_dropped_total",
       "Log lines dropped because an output did not accept them.",
       droppedLogLines,
@@ -326,21 +326,21 @@ export class MemberMetrics {
   /** Adds the metrics of the member, once it has started. */
   readFrom(takeSample: () => MemberSample): void {
     const sample = (): MemberSample => {
-      this.#shared ??= takeSample();
-      return this.#shared;
+      this.#cachedSample ??= takeSample();
+      return this.#cachedSample;
     };
     this.#sample = sample;
-    this.#label("keelson_cluster_info", "cluster_id", sample().clusterId.toString(16));
-    this.#label("etcd_server_id", "server_id", idText(sample().memberId));
-    for (const reading of READINGS) this.#read(reading, sample);
-    for (const reading of PEER_READINGS) this.#readPeers(reading, sample);
-    for (const reading of LABELLED_READINGS) this.#readLabels(reading, sample);
-    this.#readConnections(sample);
+    this.#addInfoMetric("keelson_cluster_info", "cluster_id", sample().clusterId.toString(16));
+    this.#addInfoMetric("etcd_server_id", "server_id", idText(sample().memberId));
+    for (const metric of SAMPLED_METRICS) this.#addSampledMetric(metric, sample);
+    for (const metric of PEER_METRICS) this.#addPeerMetric(metric, sample);
+    for (const metric of LABELLED_METRICS) this.#addLabelledMetric(metric, sample);
+    this.#addConnectionMetrics(sample);
   }
 
   countCheck({ type, name, isHealthy }: Parameters<CheckReport>[0]): void {
-    this.#check.set({ type, name }, Number(isHealthy));
-    this.#checks.inc({ type, name, status: isHealthy ? "success" : "error" });
+    this.#checkGauge.set({ type, name }, Number(isHealthy));
+    this.#checkCounter.inc({ type, name, status: isHealthy ? "success" : "error" });
   }
 
   /**
@@ -348,7 +348,7 @@ export class MemberMetrics {
    * rendering a hundred at once would delay heartbeats enough to cause an election.
    */
   text(): Promise<MetricsText> {
-    this.#text ??= this.#write().finally(() => {
+    this.#text ??= this.#render().finally(() => {
       setImmediate(() => {
         this.#text = undefined;
       });
@@ -356,22 +356,22 @@ export class MemberMetrics {
     return this.#text;
   }
 
-  async #write(): Promise<MetricsText> {
-    this.#shared = undefined;
+  async #render(): Promise<MetricsText> {
+    this.#cachedSample = undefined;
     return { type: this.registry.contentType, body: await metricsText(this.registry) };
   }
 
-  #read([name, kind, help, read]: Reading, sample: () => MemberSample): void {
+  #addSampledMetric([name, kind, help, read]: SampledMetric, sample: () => MemberSample): void {
     const registers = [this.registry];
     if (kind === "gauge") {
       const gauge: Gauge = new Gauge({ name, help, registers, collect: () => gauge.set(read(sample())) });
     } else {
-      this.#count(name, help, () => read(sample()));
+      this.#addSampledCounter(name, help, () => read(sample()));
     }
   }
 
   /** A counter whose value is read when it is scraped. */
-  #count(name: string, help: string, read: () => number): void {
+  #addSampledCounter(name: string, help: string, read: () => number): void {
     const collect = (): void => {
       counter.reset();
       counter.inc(read());
@@ -379,7 +379,7 @@ export class MemberMetrics {
     const counter: Counter = new Counter({ name, help, registers: [this.registry], collect });
   }
 
-  #readPeers([name, label, help, read]: PeerReading, sample: () => MemberSample): void {
+  #addPeerMetric([name, label, help, read]: PeerMetric, sample: () => MemberSample): void {
     const collect = (): void => {
       counter.reset();
       for (const [peer, counts] of sample().peers) counter.inc({ [label]: peer }, read(counts));
@@ -387,7 +387,7 @@ export class MemberMetrics {
     const counter: Counter = new Counter({ name, help, labelNames: [label], registers: [this.registry], collect });
   }
 
-  #readConnections(sample: () => MemberSample): void {
+  #addConnectionMetrics(sample: () => MemberSample): void {
     const common = { labelNames: ["Local", "Remote"], registers: [this.registry] };
     const active: Gauge = new Gauge({
       ...common,
@@ -412,7 +412,7 @@ export class MemberMetrics {
     });
   }
 
-  #readLabels([name, labelNames, help, read]: LabelledReading, sample: () => MemberSample): void {
+  #addLabelledMetric([name, labelNames, help, read]: LabelledMetric, sample: () => MemberSample): void {
     const collect = (): void => {
       gauge.reset();
       for (const labels of read(sample())) gauge.set(labels, 1);
@@ -421,7 +421,7 @@ export class MemberMetrics {
   }
 
   /** Adds a Prometheus info metric: a gauge of 1 that carries a string in a label. */
-  #label(name: string, label: string, value: string): void {
+  #addInfoMetric(name: string, label: string, value: string): void {
     const help = `Always 1; the label ${label} has the value.`;
     new Gauge({ name, help, labelNames: [label], registers: [this.registry] }).set({ [label]: value }, 1);
   }

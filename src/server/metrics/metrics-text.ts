@@ -24,7 +24,7 @@ export async function metricsText(registry: Registry, now = () => performance.no
     if (family === undefined) continue;
     const lines: string[] = [];
     for (let from = 0; from === 0 || from < family.values.length; from += STEP_SERIES) {
-      const part = await linesOf({ ...family, values: family.values.slice(from, from + STEP_SERIES) });
+      const part = await formatFamily({ ...family, values: family.values.slice(from, from + STEP_SERIES) });
       lines.push(...(from === 0 ? part : part.slice(HEADER_LINES)));
       if (now() < sliceEnd) continue;
       await nextTurn();
@@ -36,7 +36,7 @@ export async function metricsText(registry: Registry, now = () => performance.no
 }
 
 /** prom-client formats only what is in a registry, and uses only `name` and `get` of it. */
-async function linesOf(family: Awaited<ReturnType<Metric["get"]>>): Promise<readonly string[]> {
+async function formatFamily(family: Awaited<ReturnType<Metric["get"]>>): Promise<readonly string[]> {
   const registry = new Registry();
   registry.registerMetric({ name: family.name, get: () => family } as unknown as Metric);
   return (await registry.getSingleMetricAsString(family.name)).split("\n");

@@ -23,12 +23,12 @@ export function collectProcessMetrics(registry: Registry): void {
     p50: () => lagOf(intervals.percentile(50)),
     p90: () => lagOf(intervals.percentile(90)),
     p99: () => lagOf(intervals.percentile(99)),
-  }).map(([statistic, nanoseconds], at) => {
+  }).map(([statistic, nanoseconds], index) => {
     const name = `nodejs_eventloop_lag_${statistic}_seconds`;
     const help = `Event loop delay since the last scrape: ${statistic}.`;
     registry.removeSingleMetric(name);
     // A scrape spans several event loop iterations, so the first gauge sets all values at once.
-    return { gauge: new Gauge({ name, help, registers: [registry], ...(at === 0 && { collect }) }), nanoseconds };
+    return { gauge: new Gauge({ name, help, registers: [registry], ...(index === 0 && { collect }) }), nanoseconds };
   });
   function collect(): void {
     for (const { gauge, nanoseconds } of statistics) gauge.set(intervals.count === 0 ? 0 : nanoseconds() / 1e9);

@@ -2,7 +2,7 @@
 // during startup.
 import { Gauge, type Registry } from "prom-client";
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
-import { type DataLayout, movedAsideBytes, recentRepairs } from "../identity/index.ts";
+import { type DataLayout, quarantinedBytes, recentRepairs } from "../identity/index.ts";
 import { type StepState, WAIT_CAUSES } from "../start/wait-reporter.ts";
 import { addFileGauge } from "./disk-metrics.ts";
 
@@ -18,7 +18,7 @@ export function measureRepairs(registry: Registry, layout: DataLayout, waitCause
   addFileGauge(registry, {
     name: "keelson_moved_aside_bytes",
     help: "Size of the quarantined data directories in bytes.",
-    read: () => movedAsideBytes(layout, NODE_FILES),
+    read: () => quarantinedBytes(layout, NODE_FILES),
   });
   const waiting: Gauge = new Gauge({
     name: "keelson_member_waiting",

@@ -157,34 +157,34 @@ function measureSnapshots(registry: Registry, now: () => number): ReplicaObserve
 }
 
 function measureTransfers(registry: Registry, direction: SnapshotTransfer["direction"], now: () => number) {
-  const [label, which] = direction === "send" ? ["To", "to a follower"] : ["From", "from the leader"];
-  const named = (suffix: string, help: string) => ({
+  const [label, peerText] = direction === "send" ? ["To", "to a follower"] : ["From", "from the leader"];
+  const metricOptions = (suffix: string, help: string) => ({
     name: `etcd_network_snapshot_${direction}_${suffix}`,
     help,
     labelNames: [label],
     registers: [registry],
   });
-  const inflights = new Gauge(named("inflights_total", `Snapshot transfers ${which} in progress.`));
+  const inflights = new Gauge(metricOptions("inflights_total", `Snapshot transfers ${peerText} in progress.`));
   const outcomes = {
-    success: new Counter(named("success", `Successful snapshot transfers ${which}.`)),
-    failure: new Counter(named("failures", `Failed snapshot transfers ${which}.`)),
+    success: new Counter(metricOptions("success", `Successful snapshot transfers ${peerText}.`)),
+    failure: new Counter(metricOptions("failures", `Failed snapshot transfers ${peerText}.`)),
   };
   const durations = new Histogram({
-    ...named("total_duration_seconds", `Duration of successful snapshot transfers ${which}.`),
+    ...metricOptions("total_duration_seconds", `Duration of successful snapshot transfers ${peerText}.`),
     buckets: TRANSFER_BUCKETS,
   });
-  const since = new Map<string, number>();
+  const startTimes = new Map<string, number>();
   return {
     began(peer: string): void {
-      since.set(peer, now());
+      startTimes.set(peer, now());
       inflights.set({ [label]: peer }, 1);
     },
     ended(peer: string, outcome: keyof typeof outcomes): void {
       const labels = { [label]: peer };
       inflights.set(labels, 0);
       outcomes[outcome].inc(labels);
-      if (outcome === "success") durations.observe(labels, (now() - (since.get(peer) ?? now())) / 1000);
-      since.delete(peer);
+      if (outcome === "success") durations.observe(labels, (now() - (startTimes.get(peer) ?? now())) / 1000);
+      startTimes.delete(peer);
     },
   };
 }

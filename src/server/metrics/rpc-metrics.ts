@@ -66,25 +66,25 @@ export function countRpcs(registry: Registry, { extensive }: { readonly extensiv
   if (extensive) registerHandling(registry, [...counts.values()]);
   return {
     started: ({ path, kind }, clientVersion) => {
-      const known = counts.get(path);
-      if (known === undefined) return;
-      known.started++;
-      known.open++;
-      if (kind !== "bidi_stream") known.messages.received++;
+      const methodCounts = counts.get(path);
+      if (methodCounts === undefined) return;
+      methodCounts.started++;
+      methodCounts.open++;
+      if (kind !== "bidi_stream") methodCounts.messages.received++;
       versions.count(clientVersion, kind === "unary" ? "unary" : "stream");
     },
     streamed: ({ path }, direction, messages) => {
-      const known = counts.get(path);
-      if (known !== undefined) known.messages[direction] += messages;
+      const methodCounts = counts.get(path);
+      if (methodCounts !== undefined) methodCounts.messages[direction] += messages;
     },
-    calledOverHttp1: (socket) => bytes.follow(socket),
+    calledOverHttp1: (socket) => bytes.track(socket),
     handled: ({ path, kind }, status, ms) => {
-      const known = counts.get(path);
-      if (known === undefined) return;
-      known.open--;
-      if (kind === "unary" && status === 0) known.messages.sent++;
-      known.handled.set(status, (known.handled.get(status) ?? 0) + 1);
-      for (const series of status === 0 ? known.succeeded : known.failed) series.observe(ms / 1000);
+      const methodCounts = counts.get(path);
+      if (methodCounts === undefined) return;
+      methodCounts.open--;
+      if (kind === "unary" && status === 0) methodCounts.messages.sent++;
+      methodCounts.handled.set(status, (methodCounts.handled.get(status) ?? 0) + 1);
+      for (const series of status === 0 ? methodCounts.succeeded : methodCounts.failed) series.observe(ms / 1000);
     },
     sentBytes: (sent) => {
       bytes.sent += sent;

@@ -91,7 +91,7 @@ export class HttpConnection {
   /** Consumes the delimiter, and returns the text before it. */
   async #readUntil(delimiter: string): Promise<string> {
     for (;;) {
-      const at = this.#joined().indexOf(delimiter);
+      const at = this.#concatUnread().indexOf(delimiter);
       if (at !== -1) return this.#take(at + delimiter.length).toString("latin1", 0, at);
       if (this.#unreadBytes > HEAD_BYTES_MAX) throw malformed();
       await this.#awaitBytes();
@@ -104,13 +104,13 @@ export class HttpConnection {
   }
 
   #take(length: number): Buffer {
-    const bytes = this.#joined();
+    const bytes = this.#concatUnread();
     this.#unread = [bytes.subarray(length)];
     this.#unreadBytes -= length;
     return bytes.subarray(0, length);
   }
 
-  #joined(): Buffer {
+  #concatUnread(): Buffer {
     const [first, second] = this.#unread;
     const bytes = first !== undefined && second === undefined ? first : Buffer.concat(this.#unread);
     this.#unread = [bytes];

@@ -3,8 +3,8 @@ import * as z from "zod";
 import { printable } from "../../base/index.ts";
 import { peerAddressOf } from "../../db/adapters/peers/index.ts";
 import type { Announcement, JoinOutcome, JoinRequest, Peer } from "../../db/join/index.ts";
-import { ask, type PeerAccess } from "./peer-request.ts";
-import { decimalId, memberList, parseJson, withDecimalIds } from "./remote-cluster.ts";
+import { type PeerAccess, requestPeer } from "./peer-request.ts";
+import { decimalId, memberList, parseJson, toWireJson } from "./remote-cluster.ts";
 
 export const JOIN_PATH = "/join";
 export const ANNOUNCE_PATH = "/announce";
@@ -62,7 +62,7 @@ export async function requestJoin(
   request: JoinRequest,
   access: PeerAccess,
 ): Promise<JoinOutcome | undefined> {
-  const text = await post(leader, JOIN_PATH, { ...access, body: withDecimalIds(request), timeoutMs: JOIN_TIMEOUT_MS });
+  const text = await post(leader, JOIN_PATH, { ...access, body: toWireJson(request), timeoutMs: JOIN_TIMEOUT_MS });
   return text === undefined ? undefined : parseJson(text, outcomeSchema);
 }
 
@@ -72,7 +72,7 @@ export async function announce(
   announcement: Announcement,
   access: PeerAccess,
 ): Promise<void> {
-  await post(peer, ANNOUNCE_PATH, { ...access, body: withDecimalIds(announcement) });
+  await post(peer, ANNOUNCE_PATH, { ...access, body: toWireJson(announcement) });
 }
 
 export async function notifyUnfit(
@@ -80,23 +80,23 @@ export async function notifyUnfit(
   notice: UnfitNotice,
   access: PeerAccess,
 ): Promise<void> {
-  await post(peer, UNFIT_PATH, { ...access, body: withDecimalIds(notice) });
+  await post(peer, UNFIT_PATH, { ...access, body: toWireJson(notice) });
 }
 
 /** Undefined if the body is invalid. */
-export function unfitNoticeIn(body: string): UnfitNotice | undefined {
+export function parseUnfitNotice(body: string): UnfitNotice | undefined {
   return parseJson(body, noticeSchema);
 }
 
 /** Undefined if the body is invalid. */
-export function joinRequestIn(body: string): JoinRequest | undefined {
+export function parseJoinRequest(body: string): JoinRequest | undefined {
   const request = parseJson(body, requestSchema);
   // The leader marks a member ID as used by setting its name, so the name must not be empty.
   return request && { ...request, name: request.name || request.peerUrls.join(), replaces: request.replaces };
 }
 
 /** Undefined if the body is invalid. */
-export function announcerIn(body: string): Announcement | undefined {
+export function parseAnnouncement(body: string): Announcement | undefined {
   return parseJson(body, announcementSchema);
 }
 
@@ -104,11 +104,11 @@ export function announcerIn(body: string): Announcement | undefined {
 async function post(
   { peerUrls }: Pick<Peer, "peerUrls">,
   path: string,
-  options: Parameters<typeof ask>[2],
+  options: Parameters<typeof requestPeer>[2],
 ): Promise<string | undefined> {
   for (const url of peerUrls) {
     const address = peerAddressOf(url);
-    const text = address && (await ask(address, path, { ...options, method: "POST" }));
+    const text = address && (await requestPeer(address, path, { ...options, method: "POST" }));
     if (text !== undefined) return text;
   }
   return undefined;

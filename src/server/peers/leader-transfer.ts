@@ -6,7 +6,7 @@ import * as z from "zod";
 import { peerAddressOf } from "../../db/adapters/peers/index.ts";
 import type { TransferOutcome } from "../../db/member/index.ts";
 import type { MemberId } from "../../db/replica/index.ts";
-import { ask, type PeerAccess } from "./peer-request.ts";
+import { type PeerAccess, requestPeer } from "./peer-request.ts";
 
 const PATH = "/leader";
 const OUTCOMES = ["started", "not-leader", "bad-target"] as const satisfies readonly TransferOutcome[];
@@ -20,7 +20,7 @@ export async function requestTransfer(
 ): Promise<TransferOutcome> {
   for (const url of peerUrls) {
     const address = peerAddressOf(url);
-    const text = address && (await ask(address, `${PATH}?to=${target}`, { ...access, method: "POST" }));
+    const text = address && (await requestPeer(address, `${PATH}?to=${target}`, { ...access, method: "POST" }));
     if (text !== undefined) return schema.parse(JSON.parse(text)).outcome;
   }
   return "not-leader";

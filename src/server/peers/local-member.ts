@@ -1,7 +1,7 @@
 // The local member as its peer port sees it. The port opens before the member runs, and goes through these phases:
 //
 //   searching <-> starting -> running -> stopped
-import { locatedMembers } from "../../db/adapters/peers/index.ts";
+import { membersWithAddresses } from "../../db/adapters/peers/index.ts";
 import type { Newcomer } from "../../db/join/index.ts";
 import type { PeerListener } from "../../db/member/index.ts";
 import type { ClusterMember } from "../../db/replica/index.ts";
@@ -54,14 +54,14 @@ export interface LocalMember {
 
 /** Returns the cluster's members with their current peer URLs. */
 export function membersOf({ identity, listener }: LocalMember): readonly Pick<ClusterMember, "id" | "peerUrls">[] {
-  return relocated(locatedMembers(listener?.replica.members() ?? [], identity), identity);
+  return withRelocatedUrls(membersWithAddresses(listener?.replica.members() ?? [], identity), identity);
 }
 
 /**
  * Substitutes the new peer URLs after all voters have changed their addresses. The log keeps the old URLs until the
  * voters have elected a leader at the new ones.
  */
-export function relocated<Member extends Pick<ClusterMember, "id" | "peerUrls">>(
+export function withRelocatedUrls<Member extends Pick<ClusterMember, "id" | "peerUrls">>(
   members: readonly Member[],
   { relocation = [], isRelocating }: MemberIdentity,
 ): readonly Member[] {

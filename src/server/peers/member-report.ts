@@ -1,8 +1,8 @@
 // The report that a member gives about itself in response to GET /members on its peer port.
 import type { PeerListener } from "../../db/member/index.ts";
 import { memberIdOf, RESTORED } from "../../db/replica/index.ts";
-import { originOf } from "../identity/index.ts";
-import { type LocalMember, relocated, type StartupPhase } from "./local-member.ts";
+import { clusterOriginOf } from "../identity/index.ts";
+import { type LocalMember, type StartupPhase, withRelocatedUrls } from "./local-member.ts";
 import type { RemoteMember } from "./remote-cluster.ts";
 
 /** Returns the member's report, or undefined if it has nothing reliable to say yet, or has stopped. */
@@ -36,13 +36,13 @@ function startupReport(phase: StartupPhase): RemoteMember | undefined {
 function runningReport(self: LocalMember, { replica }: PeerListener): RemoteMember {
   const { identity } = self;
   const { clusterId, memberId, backup } = identity;
-  const members = relocated(replica.members(), identity);
+  const members = withRelocatedUrls(replica.members(), identity);
   const corruptAlarms = replica.alarms().filter(({ type }) => type === "corrupt");
   const initialTerm = backup === undefined ? 0 : RESTORED.term;
   const report: RemoteMember = {
     clusterId,
     memberId,
-    ...originOf(identity),
+    ...clusterOriginOf(identity),
     isBlank: replica.term <= initialTerm,
     members,
     hashes: replica.stateHashes(),

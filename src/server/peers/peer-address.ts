@@ -10,19 +10,22 @@ export type Resolve = (host: string) => Promise<readonly string[]>;
  * name matches none.
  */
 export async function areSameAddresses(
-  some: readonly string[],
-  others: readonly string[],
+  leftUrls: readonly string[],
+  rightUrls: readonly string[],
   { resolve = addressesOf }: { readonly resolve?: Resolve | undefined } = {},
 ): Promise<boolean> {
-  if (some.length !== others.length) return false;
-  const [left, right] = [some, others].map((urls) => urls.map(originOf).sort());
+  if (leftUrls.length !== rightUrls.length) return false;
+  const [left, right] = [leftUrls, rightUrls].map((urls) => urls.map(originOf).sort());
   if (left?.join() === right?.join()) return true;
-  const [places, otherPlaces] = await Promise.all([some, others].map((urls) => placesOf(urls, resolve)));
-  const isMatched = (place: readonly string[], candidates: readonly (readonly string[])[]): boolean =>
-    candidates.some((candidate) => candidate.some((address) => place.includes(address)));
-  if (places === undefined || otherPlaces === undefined) return false;
+  const [leftAddresses, rightAddresses] = await Promise.all(
+    [leftUrls, rightUrls].map((urls) => resolveUrls(urls, resolve)),
+  );
+  const isMatched = (addresses: readonly string[], candidates: readonly (readonly string[])[]): boolean =>
+    candidates.some((candidate) => candidate.some((address) => addresses.includes(address)));
+  if (leftAddresses === undefined || rightAddresses === undefined) return false;
   return (
-    places.every((place) => isMatched(place, otherPlaces)) && otherPlaces.every((place) => isMatched(place, places))
+    leftAddresses.every((addresses) => isMatched(addresses, rightAddresses)) &&
+    rightAddresses.every((place) => isMatched(place, leftAddresses))
   );
 }
 
@@ -36,7 +39,7 @@ function parseNetworkUrl(url: string): URL | null {
 }
 
 /** The addresses, with the port, of each URL. */
-function placesOf(urls: readonly string[], resolve: Resolve): Promise<readonly (readonly string[])[]> {
+function resolveUrls(urls: readonly string[], resolve: Resolve): Promise<readonly (readonly string[])[]> {
   return Promise.all(
     urls.map(async (url) => {
       const parsed = parseNetworkUrl(url);

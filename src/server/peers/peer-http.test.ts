@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 import { ClusterSecret, TCP_SOCKETS } from "../../db/adapters/index.ts";
 import { handleTransferRequest, requestTransfer } from "./leader-transfer.ts";
 import { servePeerHttp } from "./peer-http.ts";
-import { askBy, type RemoteMember } from "./remote-cluster.ts";
+import { createPeerQuery, type RemoteMember } from "./remote-cluster.ts";
 
 const self: RemoteMember = { clusterId: 1n, memberId: 2n, isBlank: false, members: [] };
 
@@ -42,7 +42,7 @@ async function listen(
 }
 
 const ask = (url: string, secret: ClusterSecret | undefined): Promise<readonly RemoteMember[]> =>
-  askBy({ sockets: TCP_SOCKETS, secret: () => secret })([url]);
+  createPeerQuery({ sockets: TCP_SOCKETS, secret: () => secret })([url]);
 
 test("with a peer secret, both sides of a peer HTTP request must authenticate", async (t) => {
   const refusals: string[] = [];
@@ -95,7 +95,7 @@ test("a legacy comment line of the secret file authorizes GET /members only if n
     assert.equal((await ask(url, commented("other"))).length, answers);
     assert.equal((await ask(url, commented("ours"))).length, 1);
     assert.deepEqual(
-      await askBy({ sockets: TCP_SOCKETS, secret: () => commented("other"), isNewcomer: true })([url]),
+      await createPeerQuery({ sockets: TCP_SOCKETS, secret: () => commented("other"), isNewcomer: true })([url]),
       [],
     );
   }

@@ -9,16 +9,16 @@ import { CLUSTER_VERSION, createHttpServer, ETCD_VERSION } from "../../db/api/in
 import type { Announcement, JoinOutcome, JoinRequest } from "../../db/join/index.ts";
 import {
   ANNOUNCE_PATH,
-  announcerIn,
   JOIN_PATH,
-  joinRequestIn,
+  parseAnnouncement,
+  parseJoinRequest,
+  parseUnfitNotice,
   UNFIT_PATH,
   type UnfitNotice,
-  unfitNoticeIn,
 } from "./join-requests.ts";
-import { coveredParts, credentials, credentialsIn, type PeerAccess } from "./peer-request.ts";
+import { coveredParts, decodeAuthHeader, encodeAuthHeader, type PeerAccess } from "./peer-request.ts";
 import { PROCESS_PATH, type RemoteProcess } from "./process-request.ts";
-import { MEMBERS_PATH, type RemoteMember, withDecimalIds } from "./remote-cluster.ts";
+import { MEMBERS_PATH, type RemoteMember, toWireJson } from "./remote-cluster.ts";
 
 /** A connection is closed if the headers of its next request don't arrive within this time. */
 const HEADERS_MS_MAX = 20_000;
@@ -26,12 +26,12 @@ const BODY_BYTES_MAX = 16_384;
 const NOT_AUTHORIZED = "joining needs the secret of --peer-secret-file, or a certificate from --peer-trusted-ca-file";
 const NO_SECRET = "the peer did not authenticate with the shared secret: set --peer-secret-file there";
 const OTHER_SECRET = "its --peer-secret-file has a different secret";
-const ONLY_COMMENT =
+const COMMENT_SECRET_ONLY =
   "the peer authenticated only with a comment line (#) of --peer-secret-file, which is not sufficient to join: " +
   "give it the secret without that line";
 
 /** An admitted request. */
-interface Admitted {
+interface AdmittedRequest {
   /**
    * Whether the caller authenticated with the shared secret or a CA-signed certificate. Unauthenticated callers are
    * accepted only if the port requires neither.
@@ -56,7 +56,7 @@ type Reply = string | { readonly status: number; readonly text: string };
 export function servePeerHttp(self: () => RemoteMember | undefined, options: GuardOptions): (socket: Socket) => void {
   const guard = new Guard(options);
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<unknown> => {
-    const body = await bodyOf(request);
+    const body = await readBody(request);
     if (body === undefined) return request.socket.destroy();
     const admitted = guard.admit(request, body);
     if ("challenge" in admitted)
@@ -122,7 +122,7 @@ interface AutoHandlers {
 class Guard {
   readonly #options: GuardOptions;
   /** Random bytes that the next proof on a connection must cover. */
-  readonly #random = new WeakMap<Socket, Buffer>();
+  readonly #nonces = new WeakMap<Socket, Buffer>();
 
   constructor(options: GuardOptions) {
     this.#options = options;
@@ -132,35 +132,35 @@ class Guard {
   admit(
     { url = "", headers, socket }: IncomingMessage,
     body: string,
-  ): Admitted | { readonly challenge: OutgoingHttpHeaders } {
+  ): AdmittedRequest | { readonly challenge: OutgoingHttpHeaders } {
     const secret = this.#options.secret();
     const withoutSecret = { isAuthenticated: socket instanceof TLSSocket && socket.authorized, proof: () => ({}) };
     if (secret === undefined) return withoutSecret;
-    const [theirs, ...proofs] = credentialsIn(headers.authorization).slice(0, 3);
-    const own = this.#random.get(socket);
-    this.#random.delete(socket);
-    if (theirs !== undefined && proofs.length > 0 && own !== undefined) {
-      const parts = [theirs, own, ...coveredParts(url, body)];
+    const [clientNonce, ...proofs] = decodeAuthHeader(headers.authorization).slice(0, 3);
+    const serverNonce = this.#nonces.get(socket);
+    this.#nonces.delete(socket);
+    if (clientNonce !== undefined && proofs.length > 0 && serverNonce !== undefined) {
+      const parts = [clientNonce, serverNonce, ...coveredParts(url, body)];
       const prove = (reply: string): OutgoingHttpHeaders => ({
-        "authentication-info": credentials(
+        "authentication-info": encodeAuthHeader(
           ...secret.proveAsMember({ role: "answering", parts: [...parts, Buffer.from(reply)] }),
         ),
       });
-      const asking = { role: "asking", parts } as const;
-      const isByComment = !proofs.some((proof) => secret.isProven(proof, asking));
-      if (secret.isProvenByMember(proofs, asking)) return { isAuthenticated: true, isByComment, proof: prove };
+      const proofInput = { role: "asking", parts } as const;
+      const isByComment = !proofs.some((proof) => secret.verifyProof(proof, proofInput));
+      if (secret.isProvenByMember(proofs, proofInput)) return { isAuthenticated: true, isByComment, proof: prove };
     }
-    const wantsToProve = theirs !== undefined && proofs.length === 0;
-    if (!secret.isRequired && !wantsToProve) return withoutSecret;
-    if (!wantsToProve)
-      this.#options.refused(socket.remoteAddress ?? "", theirs === undefined ? NO_SECRET : OTHER_SECRET);
-    const random = randomNonce(this.#options.runtime ?? NODE_RUNTIME);
-    this.#random.set(socket, random);
-    return { challenge: { "www-authenticate": credentials(random) } };
+    const requestsChallenge = clientNonce !== undefined && proofs.length === 0;
+    if (!secret.isRequired && !requestsChallenge) return withoutSecret;
+    if (!requestsChallenge)
+      this.#options.refused(socket.remoteAddress ?? "", clientNonce === undefined ? NO_SECRET : OTHER_SECRET);
+    const nonce = randomNonce(this.#options.runtime ?? NODE_RUNTIME);
+    this.#nonces.set(socket, nonce);
+    return { challenge: { "www-authenticate": encodeAuthHeader(nonce) } };
   }
 }
 
-interface Exchange extends GuardOptions, Admitted {
+interface Exchange extends GuardOptions, AdmittedRequest {
   readonly self: () => RemoteMember | undefined;
   readonly body: string;
 }
@@ -174,9 +174,9 @@ const AUTO_POSTS = new Map<string | undefined, (body: string, auto: AutoHandlers
 async function replyTo({ method, url, headers, socket }: IncomingMessage, exchange: Exchange): Promise<Reply> {
   const { self, auto, body, answerGet, answerPost } = exchange;
   if (headers.origin !== undefined) return { status: 403, text: "the peer port does not accept browser requests" };
-  if (exchange.isByComment === true && couldAdmit(url, self())) {
-    exchange.refused(socket.remoteAddress ?? "", ONLY_COMMENT);
-    return { status: 403, text: ONLY_COMMENT };
+  if (exchange.isByComment === true && couldEnableJoin(url, self())) {
+    exchange.refused(socket.remoteAddress ?? "", COMMENT_SECRET_ONLY);
+    return { status: 403, text: COMMENT_SECRET_ONLY };
   }
   const replyToPost = method === "POST" ? AUTO_POSTS.get(url) : undefined;
   if (auto !== undefined && replyToPost !== undefined) {
@@ -185,13 +185,13 @@ async function replyTo({ method, url, headers, socket }: IncomingMessage, exchan
     return { status: 403, text: NOT_AUTHORIZED };
   }
   if (url === MEMBERS_PATH) {
-    const known = self();
-    return known === undefined ? { status: 503, text: "this member is starting; retry" } : withDecimalIds(known);
+    const report = self();
+    return report === undefined ? { status: 503, text: "this member is starting; retry" } : toWireJson(report);
   }
-  if (url === PROCESS_PATH && auto !== undefined) return withDecimalIds(auto.process());
+  if (url === PROCESS_PATH && auto !== undefined) return toWireJson(auto.process());
   if (url === "/version") return JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: CLUSTER_VERSION });
-  const asked = URL.parse(url ?? "", "http://member");
-  const reply = asked && (method === "POST" ? answerPost(asked) : await answerGet(asked));
+  const parsedUrl = URL.parse(url ?? "", "http://member");
+  const reply = parsedUrl && (method === "POST" ? answerPost(parsedUrl) : await answerGet(parsedUrl));
   return reply || { status: 404, text: "404 page not found" };
 }
 
@@ -199,7 +199,7 @@ async function replyTo({ method, url, headers, socket }: IncomingMessage, exchan
  * Whether the response could let the caller join the cluster. This includes the member list while the cluster is
  * forming or has an unstarted member, because a joining member takes its identity from that list.
  */
-function couldAdmit(url: string | undefined, self: RemoteMember | undefined): boolean {
+function couldEnableJoin(url: string | undefined, self: RemoteMember | undefined): boolean {
   if (url !== MEMBERS_PATH || self === undefined) return url === JOIN_PATH;
   return (
     self.isBlank === true || self.members.length === 0 || self.members.some(({ clientUrls }) => clientUrls.length === 0)
@@ -207,28 +207,28 @@ function couldAdmit(url: string | undefined, self: RemoteMember | undefined): bo
 }
 
 async function replyToJoin(body: string, auto: AutoHandlers): Promise<Reply> {
-  const request = joinRequestIn(body);
+  const request = parseJoinRequest(body);
   if (request === undefined)
     return { status: 400, text: "expected JSON with peerUrls, and optionally name, replaces, isLearner" };
-  return withDecimalIds(await auto.admit(request));
+  return toWireJson(await auto.admit(request));
 }
 
 function replyToAnnouncement(body: string, auto: AutoHandlers): Reply {
-  const peer = announcerIn(body);
+  const peer = parseAnnouncement(body);
   if (peer === undefined) return { status: 400, text: "expected JSON with peerUrls, and optionally name" };
   auto.announced(peer);
   return "{}";
 }
 
 function replyToUnfitNotice(body: string, auto: AutoHandlers): Reply {
-  const notice = unfitNoticeIn(body);
+  const notice = parseUnfitNotice(body);
   if (notice === undefined) return { status: 400, text: "expected JSON with peerClusterId, memberId and unfitness" };
   auto.unfit(notice);
   return "{}";
 }
 
 /** Undefined if the body is too long, or the caller disconnects. */
-async function bodyOf(request: IncomingMessage): Promise<string | undefined> {
+async function readBody(request: IncomingMessage): Promise<string | undefined> {
   let body = Buffer.alloc(0);
   try {
     for await (const chunk of request) {

@@ -51,7 +51,11 @@ interface RequestOptions extends PeerAccess {
  * Returns the body of a successful response. Returns undefined if there is none in time, or if it fails authentication
  * with the shared secret.
  */
-export async function ask(address: Address, path: string, options: RequestOptions): Promise<string | undefined> {
+export async function requestPeer(
+  address: Address,
+  path: string,
+  options: RequestOptions,
+): Promise<string | undefined> {
   const { sockets, refused, runtime = NODE_RUNTIME, timeoutMs = TIMEOUT_MS } = options;
   const { promise, resolve, reject } = Promise.withResolvers<string | undefined>();
   const deadline = runtime.clock.after(timeoutMs, () => resolve(undefined));
@@ -64,7 +68,7 @@ export async function ask(address: Address, path: string, options: RequestOption
     socket = connecting.on("error", reject);
     return await promise;
   } catch (error) {
-    if (error instanceof Error && isAboutTls(error)) refused?.(address.host, error.message);
+    if (error instanceof Error && isTlsError(error)) refused?.(address.host, error.message);
     return undefined; // nothing listens there, or something other than a member
   } finally {
     deadline.cancel();
@@ -83,7 +87,7 @@ async function exchange(
   connection: HttpConnection,
   { address, path, secret, refused, runtime, isNewcomer = false, method = "GET", body = "" }: Exchange,
 ): Promise<string | undefined> {
-  const known = secret();
+  const clusterSecret = secret();
   const get = (authorization?: string): Promise<HttpResponse> => connection.send({ method, path, authorization, body });
   const textOf = ({ status, body: text }: HttpResponse): string | undefined => {
     if (status === 200) return text.toString();
@@ -91,21 +95,26 @@ async function exchange(
       refused?.(address.host, `request rejected: ${printable(text.toString("utf8", 0, REASON_CHARS_MAX).trim())}`);
     return undefined;
   };
-  if (known === undefined) return textOf(await get());
-  const random = randomNonce(runtime);
-  const first = await get(credentials(random));
-  const [theirs] = credentialsIn(first.headers.get("www-authenticate"));
-  if (first.status !== 401 || theirs === undefined) return known.isRequired ? undefined : textOf(first);
-  const parts = [random, theirs, ...coveredParts(path, body)];
-  const asking = { role: "asking", parts } as const;
-  const second = await get(credentials(random, ...(isNewcomer ? [known.prove(asking)] : known.proveAsMember(asking))));
-  const proofs = credentialsIn(second.headers.get("authentication-info"));
-  const isProven = known.isProvenByMember(proofs, { role: "answering", parts: [...parts, second.body] });
-  return isProven || !known.isRequired ? textOf(second) : undefined;
+  if (clusterSecret === undefined) return textOf(await get());
+  const clientNonce = randomNonce(runtime);
+  const first = await get(encodeAuthHeader(clientNonce));
+  const [serverNonce] = decodeAuthHeader(first.headers.get("www-authenticate"));
+  if (first.status !== 401 || serverNonce === undefined) return clusterSecret.isRequired ? undefined : textOf(first);
+  const parts = [clientNonce, serverNonce, ...coveredParts(path, body)];
+  const proofInput = { role: "asking", parts } as const;
+  const second = await get(
+    encodeAuthHeader(
+      clientNonce,
+      ...(isNewcomer ? [clusterSecret.prove(proofInput)] : clusterSecret.proveAsMember(proofInput)),
+    ),
+  );
+  const proofs = decodeAuthHeader(second.headers.get("authentication-info"));
+  const isProven = clusterSecret.isProvenByMember(proofs, { role: "answering", parts: [...parts, second.body] });
+  return isProven || !clusterSecret.isRequired ? textOf(second) : undefined;
 }
 
 /** Network errors name a system call, and are expected: the other member may not run yet. */
-function isAboutTls(error: Error): boolean {
+function isTlsError(error: Error): boolean {
   if (error instanceof AggregateError) return false; // no address of a name could be reached
   const { code } = error as NodeJS.ErrnoException;
   return !("syscall" in error) && code !== "ECONNRESET";
@@ -117,12 +126,12 @@ export function coveredParts(path: string, body: string): readonly Buffer[] {
 }
 
 /** Encodes byte strings as the value of an authentication header. */
-export function credentials(...values: readonly Uint8Array[]): string {
+export function encodeAuthHeader(...values: readonly Uint8Array[]): string {
   return [SCHEME, ...values.map((value) => Buffer.from(value).toString("hex"))].join(" ");
 }
 
 /** Decodes an authentication header. Returns an empty list if the header uses another scheme. */
-export function credentialsIn(header: string | undefined): readonly Buffer[] {
+export function decodeAuthHeader(header: string | undefined): readonly Buffer[] {
   const [scheme, ...values] = (header ?? "").split(" ");
   return scheme === SCHEME ? values.map((value) => Buffer.from(value, "hex")) : [];
 }

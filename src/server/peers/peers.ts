@@ -35,14 +35,14 @@ import {
   type LocalMember,
   membersOf,
   type PeerSearch,
-  relocated,
   type StartupPhase,
+  withRelocatedUrls,
 } from "./local-member.ts";
 import { reportOf, runningVoters, tokensOf } from "./member-report.ts";
 import { type GuardOptions, servePeerHttp } from "./peer-http.ts";
 import type { PeerAccess } from "./peer-request.ts";
-import { callBack } from "./process-request.ts";
-import { askBy, askMemberBy, type RemoteMember, reportIn } from "./remote-cluster.ts";
+import { probeJoinerUrls } from "./process-request.ts";
+import { createMemberQuery, createPeerQuery, type RemoteMember, toPeerReport } from "./remote-cluster.ts";
 import { RivalWatch } from "./rival-watch.ts";
 
 /**
@@ -83,10 +83,10 @@ export class Peers implements MemberPeers {
   readonly #access: Access;
   readonly #config: StartConfig;
   readonly #log: EventLog;
-  #announcing: Timer | undefined;
+  #announceTimer: Timer | undefined;
   /** The peer URLs that were last passed to the transport, by node id. */
   #peerUrls: PeerUrls = new Map();
-  #disconnecting: Timer | undefined;
+  #disconnectTimer: Timer | undefined;
 
   private constructor(transport: TcpTransport, { self, known, access, config, log }: PeersParts) {
     this.#transport = transport;
@@ -129,7 +129,8 @@ export class Peers implements MemberPeers {
       memberId: () => self.identity.memberId,
       members: () => membersOf(self),
       wasRemoved: (id) => self.listener?.replica.wasRemoved(id) === true,
-      ask: async (urls) => (await askBy(access)(urls)).map((list) => ({ ...list, clusterId: peerClusterId(list) })),
+      ask: async (urls) =>
+        (await createPeerQuery(access)(urls)).map((list) => ({ ...list, clusterId: peerClusterId(list) })),
       onChange: () => peers?.membersChanged(),
     });
     const refusals = new RefusalLog(
@@ -228,17 +229,17 @@ export class Peers implements MemberPeers {
     this.membersChanged();
     if (!this.#self.isAuto) return;
     const { runtime } = this.#access;
-    const quiet = quietly(this.#access);
+    const quietAccess = withoutLogging(this.#access);
     const cluster = { tokens: tokensOf(this.#self), peerClusterId: peerClusterId(this.#self.identity) };
-    this.#self.rivals = this.#watchRivals();
-    this.#announcing = startAnnouncing(listener.replica, {
+    this.#self.rivals = this.#watchClusterConflicts();
+    this.#announceTimer = startAnnouncing(listener.replica, {
       memberId: this.#self.identity.memberId,
       name: this.#config.name,
       seeds: this.#config.initialCluster,
       members: () => membersOf(this.#self),
       clock: runtime.clock,
       announce: (peer, announcement) =>
-        announce(peer, { ...announcement, ...cluster, leftUrls: this.#leftUrls() }, quiet),
+        announce(peer, { ...announcement, ...cluster, leftUrls: this.#formerUrls() }, quietAccess),
       silentForMs: (id) => this.#transport.silentForMs(nodeIdOf(id)),
     });
   }
@@ -247,17 +248,17 @@ export class Peers implements MemberPeers {
    * Returns the URLs that the cluster has moved away from (Announcement.leftUrls). A seed's URL counts as still in use,
    * because its member may have been removed and be about to rejoin.
    */
-  #leftUrls(): readonly string[] | undefined {
+  #formerUrls(): readonly string[] | undefined {
     const used = [...membersOf(this.#self), ...this.#config.initialCluster];
     const former = this.#self.identity.relocation?.flatMap(({ from }) => from);
     return former?.filter((url) => !used.some((peer) => sharesUrl(peer, { peerUrls: [url] })));
   }
 
-  #watchRivals(): RivalWatch {
+  #watchClusterConflicts(): RivalWatch {
     const self = this.#self;
     const { name, initialAdvertisePeerUrls: peerUrls, initialCluster } = this.#config;
     const { clusterId, epoch } = self.identity;
-    const ask = askMemberBy(askBy(quietly(this.#access)));
+    const ask = createMemberQuery(createPeerQuery(withoutLogging(this.#access)));
     return new RivalWatch({
       clock: this.#access.runtime.clock,
       log: this.#log,
@@ -265,11 +266,11 @@ export class Peers implements MemberPeers {
         self.listener?.replica.leader === undefined
           ? undefined
           : { name, peerUrls, clusterId, epoch, members: membersOf(self), runningVoters: runningVoters(self) },
-      silentSeeds() {
+      disconnectedInitialMembers() {
         const connected = membersOf(self).filter(({ id }) => self.isConnected(id));
         return initialCluster.filter((seed) => seed.name !== name && !connected.some((one) => sharesUrl(one, seed)));
       },
-      ask: async (peer) => reportIn(await ask(peer)),
+      ask: async (peer) => toPeerReport(await ask(peer)),
     });
   }
 
@@ -280,7 +281,7 @@ export class Peers implements MemberPeers {
   async notifyUnfit(memberId: bigint, unfitness: Unfitness): Promise<void> {
     const member = membersOf(this.#self).find(({ id }) => id === memberId);
     const notice = { peerClusterId: peerClusterId(this.#self.identity), memberId, unfitness };
-    if (member !== undefined) await notifyUnfit(member, notice, quietly(this.#access));
+    if (member !== undefined) await notifyUnfit(member, notice, withoutLogging(this.#access));
   }
 
   membersChanged(): void {
@@ -293,9 +294,9 @@ export class Peers implements MemberPeers {
       this.#peerUrls = peerUrls;
       this.#transport.setPeers(peerUrls);
     };
-    this.#disconnecting?.cancel();
+    this.#disconnectTimer?.cancel();
     if (this.#onlyRemovesConnectedPeer(peerUrls))
-      this.#disconnecting = this.#access.runtime.clock.after(REMOVAL_GRACE_MS, apply);
+      this.#disconnectTimer = this.#access.runtime.clock.after(REMOVAL_GRACE_MS, apply);
     else apply();
   }
 
@@ -321,22 +322,24 @@ export class Peers implements MemberPeers {
 
   async askForHashes(): Promise<ReadonlyMap<bigint, readonly StateHash[]>> {
     const byMember = new Map<bigint, readonly StateHash[]>();
-    for (const { memberId, hashes } of await this.#askMembers()) {
+    for (const { memberId, hashes } of await this.#fetchMemberReports()) {
       if (memberId !== undefined && hashes !== undefined) byMember.set(memberId, hashes);
     }
     return byMember;
   }
 
   async askForForked(): Promise<readonly bigint[]> {
-    const forked = (await this.#askMembers()).filter(({ hasForked }) => hasForked);
+    const forked = (await this.#fetchMemberReports()).filter(({ hasForked }) => hasForked);
     return forked.map(({ memberId }) => memberId).filter((id) => id !== undefined);
   }
 
   /** The reports of the other members of this epoch that respond. */
-  async #askMembers(): Promise<readonly RemoteMember[]> {
+  async #fetchMemberReports(): Promise<readonly RemoteMember[]> {
     const { identity, listener } = this.#self;
-    const others = relocated(listener?.replica.members() ?? [], identity).filter(({ id }) => id !== identity.memberId);
-    const answers = await askBy(this.#access)(others.flatMap(({ peerUrls }) => peerUrls));
+    const others = withRelocatedUrls(listener?.replica.members() ?? [], identity).filter(
+      ({ id }) => id !== identity.memberId,
+    );
+    const answers = await createPeerQuery(this.#access)(others.flatMap(({ peerUrls }) => peerUrls));
     return answers.filter((answer) => isSameEpoch(answer, identity));
   }
 
@@ -346,8 +349,8 @@ export class Peers implements MemberPeers {
   }
 
   close(): void {
-    this.#announcing?.cancel();
-    this.#disconnecting?.cancel();
+    this.#announceTimer?.cancel();
+    this.#disconnectTimer?.cancel();
     this.#self.rivals?.stop();
     const { phase } = this.#self;
     if (phase.type === "running") this.#self.phase = { type: "stopped", source: phase.source };
@@ -356,7 +359,7 @@ export class Peers implements MemberPeers {
 }
 
 /** Strips the logging callback from `access`, for periodic requests. The transport already logs unreachable peers. */
-function quietly({ sockets, secret, runtime }: Access): PeerAccess {
+function withoutLogging({ sockets, secret, runtime }: Access): PeerAccess {
   return { sockets, secret, runtime };
 }
 
@@ -365,7 +368,7 @@ function autoHandlers(self: LocalMember, access: Access): GuardOptions["auto"] {
   return {
     async admit(request) {
       if (self.phase.type === "running") {
-        const refusal = addressRefusal(request, await callBack(request, access));
+        const refusal = addressRefusal(request, await probeJoinerUrls(request, access));
         if (refusal !== undefined) return refusal;
       }
       // There is no listener if the member hasn't started, or has stopped during the address check.

@@ -3,7 +3,7 @@
 import * as z from "zod";
 import { peerAddressOf } from "../../db/adapters/peers/index.ts";
 import type { JoinRequest } from "../../db/join/index.ts";
-import { ask, type PeerAccess } from "./peer-request.ts";
+import { type PeerAccess, requestPeer } from "./peer-request.ts";
 import { decimalId, parseJson } from "./remote-cluster.ts";
 
 export const PROCESS_PATH = "/process";
@@ -14,27 +14,27 @@ const schema = z.object({ processId: decimalId, peerClusterId: decimalId, member
 export type RemoteProcess = z.infer<typeof schema>;
 
 /** Queries all URLs, and returns the timely responses. Only processes with --initial-cluster-state=auto respond. */
-export async function askProcesses(
+export async function queryProcesses(
   peerUrls: readonly string[],
   access: PeerAccess & { readonly timeoutMs?: number },
 ): Promise<readonly RemoteProcess[]> {
-  const texts = await askEach(peerUrls, PROCESS_PATH, access);
+  const texts = await requestEach(peerUrls, PROCESS_PATH, access);
   return texts.flatMap((text) => parseJson(text, schema) ?? []);
 }
 
 /** Returns the IDs of the processes at a joining member's peer URLs, which `addressRefusal` then checks. */
-export async function callBack(
+export async function probeJoinerUrls(
   { peerUrls, processId }: JoinRequest,
   access: PeerAccess,
 ): Promise<readonly (bigint | undefined)[]> {
-  const processes = await askProcesses(peerUrls, access);
+  const processes = await queryProcesses(peerUrls, access);
   if (processes.length > 0 || processId !== undefined) return processes.map((process) => process.processId);
   // Earlier releases have no process ID, so only check that some member responds at those URLs.
-  return (await askEach(peerUrls, "/version", access)).map(() => undefined);
+  return (await requestEach(peerUrls, "/version", access)).map(() => undefined);
 }
 
-async function askEach(peerUrls: readonly string[], path: string, access: PeerAccess): Promise<readonly string[]> {
+async function requestEach(peerUrls: readonly string[], path: string, access: PeerAccess): Promise<readonly string[]> {
   const addresses = peerUrls.flatMap((url) => peerAddressOf(url) ?? []);
-  const texts = await Promise.all(addresses.map((address) => ask(address, path, access)));
+  const texts = await Promise.all(addresses.map((address) => requestPeer(address, path, access)));
   return texts.filter((text) => text !== undefined);
 }

@@ -4,7 +4,7 @@ import { peerAddressOf } from "../../db/adapters/peers/index.ts";
 import type { MovedReport, PeerReport } from "../../db/join/index.ts";
 import type { ClusterMember, StateHash } from "../../db/replica/index.ts";
 import { backupHash, type ClusterOrigin } from "../identity/index.ts";
-import { ask, type PeerAccess } from "./peer-request.ts";
+import { type PeerAccess, requestPeer } from "./peer-request.ts";
 
 /** The path on the peer port of every member. */
 export const MEMBERS_PATH = "/members";
@@ -79,7 +79,7 @@ const schema = z.object({
 });
 
 /** Converts a response to the report type that db/join uses. */
-export function reportIn(remote: RemoteMember | undefined): PeerReport | undefined {
+export function toPeerReport(remote: RemoteMember | undefined): PeerReport | undefined {
   if (remote === undefined) return undefined;
   const { clusterId, epoch, memberId, seen, moved, voters = [], isLeader = false, servesJoin = false } = remote;
   if (seen !== undefined && memberId !== undefined) return { type: "empty", id: memberId, seen };
@@ -89,7 +89,7 @@ export function reportIn(remote: RemoteMember | undefined): PeerReport | undefin
 }
 
 /** Serializes a message as JSON, with bigint IDs as decimal strings. */
-export function withDecimalIds(message: object): string {
+export function toWireJson(message: object): string {
   return JSON.stringify(message, (_, value: unknown) => (typeof value === "bigint" ? `${value}` : value));
 }
 
@@ -105,22 +105,22 @@ export function parseJson<Message>(text: string, shape: z.ZodType<Message>): Mes
 /** Returns the responses of the members at these peer URLs that arrive in time, in the order of the URLs. */
 export type AskPeers = (peerUrls: readonly string[]) => Promise<readonly RemoteMember[]>;
 
-export function askBy(access: PeerAccess): AskPeers {
+export function createPeerQuery(access: PeerAccess): AskPeers {
   return async (peerUrls) => {
-    const answers = await Promise.all(peerUrls.map((url) => askPeer(url, access)));
+    const answers = await Promise.all(peerUrls.map((url) => queryPeer(url, access)));
     return answers.filter((answer) => answer !== undefined);
   };
 }
 
 /** Undefined if there is no valid response in time. */
-async function askPeer(peerUrl: string, access: PeerAccess): Promise<RemoteMember | undefined> {
+async function queryPeer(peerUrl: string, access: PeerAccess): Promise<RemoteMember | undefined> {
   const address = peerAddressOf(peerUrl);
-  const text = address && (await ask(address, MEMBERS_PATH, access));
+  const text = address && (await requestPeer(address, MEMBERS_PATH, access));
   return text === undefined ? undefined : parseJson(text, schema);
 }
 
 /** Returns the first response from any of a member's URLs. */
-export function askMemberBy(
+export function createMemberQuery(
   ask: AskPeers,
 ): (member: Pick<ClusterMember, "peerUrls">) => Promise<RemoteMember | undefined> {
   return async ({ peerUrls }) => {

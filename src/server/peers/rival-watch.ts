@@ -6,7 +6,7 @@ import { type EventLog, idText } from "../../db/member/index.ts";
 
 const INTERVAL_MS = 500;
 /** A conflict persists for this long after the rival's last response, so that it survives elections and restarts. */
-const RIVAL_MS = 10_000;
+const CONFLICT_EXPIRY_MS = 10_000;
 /** How long an announcement or a polling result stays valid. */
 const RECENT_MS = 5000;
 const ANNOUNCERS_MAX = 16;
@@ -17,7 +17,7 @@ interface RivalWatchPorts {
   /** Returns this member's state, or undefined while it has no leader, in which case it is not ready anyway. */
   readonly self: () => Claimed | undefined;
   /** Returns the other members of --initial-cluster that this member is not connected to. */
-  readonly silentSeeds: () => readonly Peer[];
+  readonly disconnectedInitialMembers: () => readonly Peer[];
   /** Never rejects. */
   readonly ask: (peer: Peer) => Promise<PeerReport | undefined>;
 }
@@ -26,13 +26,13 @@ export class RivalWatch {
   readonly #ports: RivalWatchPorts;
   readonly #timer: Timer;
   #announcers: readonly { readonly peer: Peer; readonly atMs: number }[] = [];
-  #round: Promise<void> | undefined;
-  #askedMs = Number.NEGATIVE_INFINITY;
+  #pendingPoll: Promise<void> | undefined;
+  #lastPollMs = Number.NEGATIVE_INFINITY;
   #rival: { readonly clusterId: bigint; readonly atMs: number } | undefined;
 
   constructor(ports: RivalWatchPorts) {
     this.#ports = ports;
-    this.#timer = ports.clock.every(INTERVAL_MS, () => void this.#look());
+    this.#timer = ports.clock.every(INTERVAL_MS, () => void this.#poll());
   }
 
   get hasRival(): boolean {
@@ -44,7 +44,7 @@ export class RivalWatch {
    * result is stale, first polls again, which takes up to 2 s.
    */
   async conflict(): Promise<string | undefined> {
-    if (this.#ports.clock.now() - this.#askedMs > RECENT_MS) await this.#look();
+    if (this.#ports.clock.now() - this.#lastPollMs > RECENT_MS) await this.#poll();
     return this.#rival && `another cluster (${idText(this.#rival.clusterId)}) with a leader claims this member`;
   }
 
@@ -59,25 +59,25 @@ export class RivalWatch {
     this.#timer.cancel();
   }
 
-  #look(): Promise<void> {
-    this.#round ??= this.#ask(this.#suspects()).finally(() => {
-      this.#round = undefined;
+  #poll(): Promise<void> {
+    this.#pendingPoll ??= this.#pollPeers(this.#peersToPoll()).finally(() => {
+      this.#pendingPoll = undefined;
     });
-    return this.#round;
+    return this.#pendingPoll;
   }
 
   /**
    * Returns the peers to poll. Disconnected initial members can take precedence only if they are at least as many as
    * the running voters, so a healthy cluster polls no peers.
    */
-  #suspects(): readonly Peer[] {
-    const { self, silentSeeds } = this.#ports;
-    const own = self();
-    if (own === undefined) return [];
+  #peersToPoll(): readonly Peer[] {
+    const { self, disconnectedInitialMembers } = this.#ports;
+    const localMember = self();
+    if (localMember === undefined) return [];
     const announcers = this.#recentAnnouncers();
-    const seeds = silentSeeds();
-    const unannounced = seeds.filter((seed) => !announcers.some((peer) => sharesUrl(peer, seed)));
-    return seeds.length < own.runningVoters ? announcers : [...announcers, ...unannounced];
+    const disconnected = disconnectedInitialMembers();
+    const unannounced = disconnected.filter((member) => !announcers.some((peer) => sharesUrl(peer, member)));
+    return disconnected.length < localMember.runningVoters ? announcers : [...announcers, ...unannounced];
   }
 
   #recentAnnouncers(): readonly Peer[] {
@@ -85,25 +85,27 @@ export class RivalWatch {
     return this.#announcers.flatMap(({ peer, atMs }) => (now - atMs < RECENT_MS ? peer : []));
   }
 
-  async #ask(peers: readonly Peer[]): Promise<void> {
-    const { clock, log, self, silentSeeds, ask } = this.#ports;
-    const isMutual = (peer: Peer): boolean =>
-      [silentSeeds(), this.#recentAnnouncers()].every((some) => some.some((one) => sharesUrl(one, peer)));
+  async #pollPeers(peers: readonly Peer[]): Promise<void> {
+    const { clock, log, self, disconnectedInitialMembers, ask } = this.#ports;
+    const isAnnouncingInitialMember = (peer: Peer): boolean =>
+      [disconnectedInitialMembers(), this.#recentAnnouncers()].every((candidates) =>
+        candidates.some((candidate) => sharesUrl(candidate, peer)),
+      );
     const answers = await Promise.all(
-      peers.map(async (peer) => ({ peer, isSeed: isMutual(peer), report: await ask(peer) })),
+      peers.map(async (peer) => ({ peer, isSeed: isAnnouncingInitialMember(peer), report: await ask(peer) })),
     );
-    const [own, atMs] = [self(), clock.now()];
-    if (own !== undefined && peers.length > 0) this.#askedMs = atMs;
-    const found = own && findRival(own, answers);
-    if (found !== undefined) {
-      const { clusterId } = found.report;
+    const [localMember, atMs] = [self(), clock.now()];
+    if (localMember !== undefined && peers.length > 0) this.#lastPollMs = atMs;
+    const rival = localMember && findRival(localMember, answers);
+    if (rival !== undefined) {
+      const { clusterId } = rival.report;
       if (this.#rival === undefined)
         log.error(
-          { cluster: idText(clusterId), peer: `${found.peer.name}=${found.peer.peerUrls.join()}` },
+          { cluster: idText(clusterId), peer: `${rival.peer.name}=${rival.peer.peerUrls.join()}` },
           "not ready: another cluster claims this member, and has a leader and at least as many running voters. To join it, restart this member with an empty data directory. To keep this member's data instead, stop that cluster's members, and restart them with empty data directories",
         );
       this.#rival = { clusterId, atMs };
-    } else if (this.#rival !== undefined && atMs - this.#rival.atMs > RIVAL_MS) {
+    } else if (this.#rival !== undefined && atMs - this.#rival.atMs > CONFLICT_EXPIRY_MS) {
       log.info("no other cluster claims this member any more");
       this.#rival = undefined;
     }

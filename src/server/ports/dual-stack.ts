@@ -27,15 +27,15 @@ export async function withIpv6Listeners(
   urls: readonly ParsedUrl[],
   log: Pick<EventLog, "warn">,
 ): Promise<readonly ListenUrl[]> {
-  const twins: ListenUrl[] = [];
+  const ipv6Listeners: ListenUrl[] = [];
   for (const wildcard of urls.filter(({ host, port }) => host === "0.0.0.0" && port !== 0)) {
     const { url, host, port } = wildcard;
     if (urls.some((other) => other.port === port && isIPv6(other.host))) continue;
     const error = await listenError({ ...ALL_OF_IPV6, port });
-    if (error === undefined) twins.push({ ...wildcard, ...ALL_OF_IPV6 });
+    if (error === undefined) ipv6Listeners.push({ ...wildcard, ...ALL_OF_IPV6 });
     // If IPv4 fails as well, the member stops with that error.
     else if (!UNSUPPORTED.includes(error.code ?? "") && (await listenError({ host, port })) === undefined)
       log.warn({ url, error: error.message }, "cannot listen on IPv6; this URL is served over IPv4 only");
   }
-  return [...urls, ...twins];
+  return [...urls, ...ipv6Listeners];
 }

@@ -31,7 +31,7 @@ const BACKLOG = 65_535;
 const RESERVED_FILES = 150;
 const CONNECTIONS_MIN = 16;
 /** Once the connection count drops below this fraction of the limit, the next refusal is logged again. */
-const RECOVERED_SHARE = 0.9;
+const RECOVERED_FRACTION = 0.9;
 
 /** The number of client connections that this process's limit for open files allows. */
 function connectionsAllowed(): number {
@@ -61,7 +61,7 @@ export class Listeners {
   readonly #connectionsMax: number;
   #accept: ((socket: Socket) => void) | undefined;
   #refused: RefusalReport | undefined;
-  /** A connection has been refused since the count was last below RECOVERED_SHARE. */
+  /** A connection has been refused since the count was last below RECOVERED_FRACTION. */
   #isFull = false;
   #isStopped = false;
 
@@ -78,16 +78,16 @@ export class Listeners {
   ): Promise<Listeners> {
     const servers: Server[] = [];
     const listeners = new Listeners(connectionsMax, servers);
-    const ready = (socket: Socket): void => listeners.#ready(socket);
+    const ready = (socket: Socket): void => listeners.#deliver(socket);
     try {
-      for (const sharing of byAddress(endpoints)) {
-        const secure = sharing.find(isSecure);
-        const plain = sharing.every(isSecure) ? undefined : ready;
-        const begin = secure === undefined ? ready : tls?.acceptor({ secured: ready, protocols, plain });
-        if (begin === undefined)
+      for (const group of groupByAddress(endpoints)) {
+        const secure = group.find(isSecure);
+        const plain = group.every(isSecure) ? undefined : ready;
+        const handleSocket = secure === undefined ? ready : tls?.acceptor({ secured: ready, protocols, plain });
+        if (handleSocket === undefined)
           throw new ServerConfigError(`cannot listen on ${secure?.url} (--${flag}): ${noCertificate(flag)}`);
-        const server = await open(sharing[0], flag);
-        servers.push(server.on("connection", (socket) => listeners.#connected(socket, begin)));
+        const server = await open(group[0], flag);
+        servers.push(server.on("connection", (socket) => listeners.#onConnection(socket, handleSocket)));
       }
       return listeners;
     } catch (error) {
@@ -116,7 +116,7 @@ export class Listeners {
   /** Treats a connection from another listener like one of its own, without TLS. */
   adopt(socket: Socket): void {
     if (this.#isStopped) socket.destroy();
-    else this.#connected(socket, () => this.#ready(socket));
+    else this.#onConnection(socket, () => this.#deliver(socket));
   }
 
   /** Accepts no new connections. */
@@ -131,15 +131,15 @@ export class Listeners {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  #connected(socket: Socket, begin: (socket: Socket) => void): void {
+  #onConnection(socket: Socket, handleSocket: (socket: Socket) => void): void {
     if (this.#sockets.size >= this.#connectionsMax) return this.#refuse(socket);
     this.#sockets.add(socket);
-    socket.on("close", () => this.#closed(socket));
+    socket.on("close", () => this.#onClose(socket));
     socket.on("error", () => socket.destroy()); // the peer disconnected; the socket's user gets "close"
-    begin(socket);
+    handleSocket(socket);
   }
 
-  #ready(socket: Socket): void {
+  #deliver(socket: Socket): void {
     if (this.#accept === undefined) this.#waiting.push(socket);
     else this.#accept(socket);
   }
@@ -150,15 +150,15 @@ export class Listeners {
     this.#isFull = this.#refused !== undefined;
   }
 
-  #closed(socket: Socket): void {
+  #onClose(socket: Socket): void {
     this.#sockets.delete(socket);
     // Hysteresis: otherwise a connection count that hovers around the limit would flood the log.
-    if (this.#sockets.size <= RECOVERED_SHARE * this.#connectionsMax) this.#isFull = false;
+    if (this.#sockets.size <= RECOVERED_FRACTION * this.#connectionsMax) this.#isFull = false;
   }
 }
 
 /** As in etcd, http:// and https:// URLs may share a port: the first byte of a connection identifies its protocol. */
-function byAddress(endpoints: readonly ListenUrl[]): readonly (readonly [ListenUrl, ...ListenUrl[]])[] {
+function groupByAddress(endpoints: readonly ListenUrl[]): readonly (readonly [ListenUrl, ...ListenUrl[]])[] {
   const groups = new Map<unknown, [ListenUrl, ...ListenUrl[]]>();
   for (const endpoint of endpoints) {
     const { host, port, socketFile } = endpoint;

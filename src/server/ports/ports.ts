@@ -18,17 +18,17 @@ const METRICS_CONNECTIONS_MAX = 32;
 export async function openPorts(
   config: ServerConfig,
   { clients: tls }: Security,
-  parts: AsyncDisposableStack,
+  resources: AsyncDisposableStack,
   log: Pick<Logger, "warn">,
 ): Promise<ClientPorts> {
   const clientUrls = await withIpv6Listeners(config.listenClientUrls, log);
   const clients = await Listeners.open(clientUrls, "listen-client-urls", { tls });
-  parts.defer(() => clients.close());
+  resources.defer(() => clients.close());
   const metrics = await Listeners.open(await withIpv6Listeners(config.listenMetricsUrls, log), "listen-metrics-urls", {
     tls,
     protocols: ["http/1.1"],
     connectionsMax: METRICS_CONNECTIONS_MAX,
   });
-  parts.defer(() => metrics.close());
+  resources.defer(() => metrics.close());
   return { clients, metrics };
 }

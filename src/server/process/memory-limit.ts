@@ -22,9 +22,9 @@ import type { ServerConfig } from "../config/server-config.ts";
 
 const MIB = 1024 * 1024;
 /** The heap of a member without keys: program, caches, requests and responses. */
-const OWN_HEAP_BYTES = 64 * MIB;
+const BASE_HEAP_BYTES = 64 * MIB;
 /** The total memory of a member without keys. */
-const OWN_BYTES = 128 * MIB;
+const BASE_BYTES = 128 * MIB;
 /** `ulimit -d` also counts what Node reserves for code and for the stacks of threads. */
 const RESERVED_DATA_BYTES = 832 * MIB;
 /** The minimum store budget that every limit except the heap limit must allow. */
@@ -77,31 +77,36 @@ interface Rule {
   readonly factor: number;
 }
 
-const HEAP: Rule = {
+const HEAP_RULE: Rule = {
   limit: "heap",
   name: "Node's heap (NODE_OPTIONS=--max-old-space-size)",
-  ownBytes: OWN_HEAP_BYTES,
+  ownBytes: BASE_HEAP_BYTES,
   factor: 1,
 };
 
 /** These limit the memory outside the heap, too. */
-const OF_PROCESS: readonly Rule[] = [
-  { limit: "memory", name: "the memory of the container or machine", ownBytes: OWN_BYTES, factor: 2 },
-  { limit: "data", name: "the data size (ulimit -d, LimitDATA)", ownBytes: RESERVED_DATA_BYTES + OWN_BYTES, factor: 2 },
+const PROCESS_RULES: readonly Rule[] = [
+  { limit: "memory", name: "the memory of the container or machine", ownBytes: BASE_BYTES, factor: 2 },
+  {
+    limit: "data",
+    name: "the data size (ulimit -d, LimitDATA)",
+    ownBytes: RESERVED_DATA_BYTES + BASE_BYTES,
+    factor: 2,
+  },
   {
     limit: "addressSpace",
     name: "the address space (ulimit -v, LimitAS)",
-    ownBytes: RESERVED_ADDRESS_BYTES + ADDRESS_PARTS * OWN_BYTES,
+    ownBytes: RESERVED_ADDRESS_BYTES + ADDRESS_PARTS * BASE_BYTES,
     factor: ADDRESS_PARTS * 2,
   },
 ];
 
 export function memoryBudget(limits = processLimits()): MemoryBudget {
-  const storeBytesBy = ({ limit, ownBytes, factor }: Rule): number => (limits[limit] - ownBytes) / factor;
-  const rules = [HEAP, ...OF_PROCESS];
-  const bufferBytes = Math.max(STORE_BYTES_MIN, Math.min(...OF_PROCESS.map(storeBytesBy))) / 4;
+  const storeBytesAllowedBy = ({ limit, ownBytes, factor }: Rule): number => (limits[limit] - ownBytes) / factor;
+  const rules = [HEAP_RULE, ...PROCESS_RULES];
+  const bufferBytes = Math.max(STORE_BYTES_MIN, Math.min(...PROCESS_RULES.map(storeBytesAllowedBy))) / 4;
   return {
-    storeBytes: Math.floor(Math.max(MIB, Math.min(...rules.map(storeBytesBy)))),
+    storeBytes: Math.floor(Math.max(MIB, Math.min(...rules.map(storeBytesAllowedBy)))),
     // While it opens a store, a member needs about half of its base memory, and makes little garbage.
     capacityBytes: Math.min(...rules.map(({ limit, ownBytes }) => limits[limit] - ownBytes / 2)),
     bufferBytes: Math.floor(Math.min(BUFFER_BYTES_MAX, bufferBytes)),
@@ -117,8 +122,12 @@ export function fitToLimits(
   config: ServerConfig,
   limits = processLimits(),
 ): { readonly config: ServerConfig; readonly warnings: readonly string[] } {
-  const steps = [...stepsFor(0, [HEAP], limits), ...stepsFor(STORE_BYTES_MIN, OF_PROCESS, limits)];
-  if (steps.length > 0) throw new ServerConfigError(`too little memory for a member; raise ${steps.join(", and ")}`);
+  const increases = [
+    ...requiredIncreases(0, [HEAP_RULE], limits),
+    ...requiredIncreases(STORE_BYTES_MIN, PROCESS_RULES, limits),
+  ];
+  if (increases.length > 0)
+    throw new ServerConfigError(`too little memory for a member; raise ${increases.join(", and ")}`);
   const fileBytesMax = mapBytes(limits.addressSpace);
   const quotaBytes = Math.floor(fileBytesMax / FILE_FACTOR);
   if (fileBytesMax === STORE_BYTES_MAX || config.quotaBytes <= quotaBytes) return { config, warnings: [] };
@@ -130,12 +139,12 @@ export function fitToLimits(
 
 /** Extends the error message with the limits that are needed to open the store and accept writes. */
 export function explainTooLarge({ message, memoryBytes }: StoreTooLargeError, limits = processLimits()): string {
-  const steps = stepsFor(memoryBytes / STORE_SHARE, [HEAP, ...OF_PROCESS], limits);
-  return `${message}; raise ${steps.join(", and ")}`;
+  const increases = requiredIncreases(memoryBytes / STORE_SHARE, [HEAP_RULE, ...PROCESS_RULES], limits);
+  return `${message}; raise ${increases.join(", and ")}`;
 }
 
 /** The limits that are too low for a store of this size, each with the value that it needs. */
-function stepsFor(storeBytes: number, rules: readonly Rule[], limits: ProcessLimits): readonly string[] {
+function requiredIncreases(storeBytes: number, rules: readonly Rule[], limits: ProcessLimits): readonly string[] {
   return rules.flatMap(({ limit, name, ownBytes, factor }) => {
     const neededBytes = ownBytes + factor * storeBytes;
     if (limits[limit] >= neededBytes) return [];
@@ -147,24 +156,25 @@ export function processLimits(): ProcessLimits {
   const [data, addressSpace] = [softLimitBytes("data size"), softLimitBytes("address space")];
   // Node reports the lowest of these two and the container's limit; 0 if there is none.
   const constrained = process.constrainedMemory();
-  const isOfContainer = constrained > 0 && constrained < Math.min(data, addressSpace);
-  const memory = isOfContainer ? Math.min(totalmem(), constrained) : totalmem();
+  const isContainerLimit = constrained > 0 && constrained < Math.min(data, addressSpace);
+  const memory = isContainerLimit ? Math.min(totalmem(), constrained) : totalmem();
   return { heap: oldSpaceBytes(), memory, data, addressSpace };
 }
 
 /** The old space, for objects that stay alive. Node reports only its sum with the space for new ones. */
 function oldSpaceBytes(): number {
-  const { heap_size_limit: bothBytes } = getHeapStatistics();
-  const semiBytes = givenBytes("semi");
+  const { heap_size_limit: heapBytes } = getHeapStatistics();
+  const semiBytes = spaceFlagBytes("semi");
   return (
-    givenBytes("old") ?? (semiBytes === undefined ? bothBytes / (1 + YOUNG_SHARE) : bothBytes - SEMI_SPACES * semiBytes)
+    spaceFlagBytes("old") ??
+    (semiBytes === undefined ? heapBytes / (1 + YOUNG_SHARE) : heapBytes - SEMI_SPACES * semiBytes)
   );
 }
 
 /** --max-old-space-size or --max-semi-space-size, if Node was started with it and applies it. */
-function givenBytes(space: "old" | "semi"): number | undefined {
+function spaceFlagBytes(space: "old" | "semi"): number | undefined {
   const options = [process.env["NODE_OPTIONS"] ?? "", ...process.execArgv].join(" ");
   if (space === "old" && /--max[-_]old[-_]space[-_]size[-_]percentage/.test(options)) return undefined;
-  const given = [...options.matchAll(new RegExp(`--max[-_]${space}[-_]space[-_]size[= ](\\d+)`, "g"))].at(-1)?.[1];
-  return given === undefined ? undefined : Number(given) * MIB;
+  const mebibytes = [...options.matchAll(new RegExp(`--max[-_]${space}[-_]space[-_]size[= ](\\d+)`, "g"))].at(-1)?.[1];
+  return mebibytes === undefined ? undefined : Number(mebibytes) * MIB;
 }

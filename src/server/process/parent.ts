@@ -30,7 +30,7 @@ export function eventsToParent(): ServerEvents {
 }
 
 /** Set in the environment of a member that must not outlive the process that starts it. */
-export const OWNED = "KEELSON_OWNED";
+export const OWNED_ENV_VAR = "KEELSON_OWNED";
 
 /**
  * Resolves when the process that started this one has exited, even before this call. Never resolves without such a
@@ -39,7 +39,7 @@ export const OWNED = "KEELSON_OWNED";
 export function ownerGone(): Promise<void> {
   return new Promise((resolve) => {
     if (process.connected) process.once("disconnect", () => resolve());
-    else if (process.env[OWNED] !== undefined) resolve();
+    else if (process.env[OWNED_ENV_VAR] !== undefined) resolve();
     process.channel?.unref(); // the listener would keep the process alive after a failed start
   });
 }

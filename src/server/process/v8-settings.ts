@@ -44,6 +44,6 @@ export function configureV8(): void {
   if (EARLY_OPTIMIZATION.v8.test(process.versions.v8))
     for (const flag of EARLY_OPTIMIZATION.flags) setFlagsFromString(flag);
   const { memory, data, addressSpace } = processLimits();
-  const hasRoom = memory >= LARGE_VALUES.memoryBytesMin && !Number.isFinite(Math.min(data, addressSpace));
-  if (hasRoom && process.versions.v8.startsWith(LARGE_VALUES.v8)) setFlagsFromString(LARGE_VALUES.flag);
+  const hasEnoughMemory = memory >= LARGE_VALUES.memoryBytesMin && !Number.isFinite(Math.min(data, addressSpace));
+  if (hasEnoughMemory && process.versions.v8.startsWith(LARGE_VALUES.v8)) setFlagsFromString(LARGE_VALUES.flag);
 }

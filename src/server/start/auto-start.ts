@@ -20,15 +20,22 @@ import { type FoundPlace, findCluster, idText, type RepairKind } from "../../db/
 import type { StartConfig } from "../config/start-config.ts";
 import {
   type ClusterOrigin,
+  clusterOriginOf,
   dataLayout,
   deleteProvisionalId,
   ensureProvisionalId,
   type MemberIdentity,
   MemberRecord,
-  originOf,
-  unstarted,
+  unstartedMember,
 } from "../identity/index.ts";
-import { announce, askBy, askMemberBy, type PeerAccess, reportIn, requestJoin } from "../peers/index.ts";
+import {
+  announce,
+  createMemberQuery,
+  createPeerQuery,
+  type PeerAccess,
+  requestJoin,
+  toPeerReport,
+} from "../peers/index.ts";
 import { forkedWait } from "./forked.ts";
 import { deleteOldCopies, type FormerData, type Obstacle, Replacement } from "./replacement.ts";
 import { type Wait, type WaitOptions, WaitReporter } from "./wait-reporter.ts";
@@ -242,7 +249,7 @@ export class AutoStart {
     // A forked member only asks to join after an operator has removed it.
     const wasRemoved = removed || forked;
     const isSeed = initialCluster.some((seed) => seed.name === name);
-    const ask = askMemberBy(askBy(access));
+    const ask = createMemberQuery(createPeerQuery(access));
     const reporter = new WaitReporter(options, { quietMs: QUIET_MS, clock });
     const reportWait = (peers: readonly Peer[], reason: WaitReason): void =>
       reporter.waits(describeWait(peers, reason, problem));
@@ -255,8 +262,8 @@ export class AutoStart {
       clock,
       async ask(peer) {
         const answer = await ask(peer);
-        const report = reportIn(answer);
-        if (report?.type === "member") origins.set(peerClusterId(report), originOf(answer));
+        const report = toPeerReport(answer);
+        if (report?.type === "member") origins.set(peerClusterId(report), clusterOriginOf(answer));
         // Moved members poll only the seeds at first, so a moved member that isn't a seed must tell them its address.
         const hasMovedWithUs = moved !== undefined && report?.type === "moved" && isSameEpoch(report, moved);
         if (hasMovedWithUs && !isSeed) await announce(peer, { name, peerUrls: moved.mover.to }, access);
@@ -347,8 +354,8 @@ function identityAt(
     ...origin,
     clusterId: place.clusterId,
     memberId: place.memberId,
-    firstMembers: place.firstMembers.map(unstarted),
-    foundMembers: place.foundMembers.map(unstarted),
+    firstMembers: place.firstMembers.map(unstartedMember),
+    foundMembers: place.foundMembers.map(unstartedMember),
     peerUrls,
   };
   const previous = former?.record?.identity;

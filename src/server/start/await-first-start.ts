@@ -4,7 +4,7 @@ import type { Clock } from "../../base/index.ts";
 import { NODE_RUNTIME } from "../../db/adapters/peers/index.ts";
 import { idText, sleep } from "../../db/member/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
-import { type MemberIdentity, originOf, unstarted } from "../identity/index.ts";
+import { clusterOriginOf, type MemberIdentity, unstartedMember } from "../identity/index.ts";
 import type { RemoteMember } from "../peers/index.ts";
 import { firstIdentity, firstMembersOf } from "./bootstrap.ts";
 import { dataLossError } from "./data-loss.ts";
@@ -82,15 +82,15 @@ export async function awaitFirstStart(
   if (restoredPeer !== undefined)
     return {
       ...identityInCluster,
-      ...originOf(restoredPeer),
+      ...clusterOriginOf(restoredPeer),
       firstMembers: [],
-      foundMembers: restoredPeer.members.map(unstarted),
+      foundMembers: restoredPeer.members.map(unstartedMember),
       catchingUp: true,
     };
   // If no peer has voted or stored an entry (all are "blank"), nothing is committed, and there is no need to catch up.
   const peerWithData = [...answers.values()].find((answer) => answer !== undefined && answer.isBlank !== true);
   if (peerWithData === undefined) return identity;
-  return { ...identity, ...originOf(peerWithData), catchingUp: true };
+  return { ...identity, ...clusterOriginOf(peerWithData), catchingUp: true };
 }
 
 /** Describes the wait for health probes and clients. */

@@ -6,7 +6,7 @@ import type { ClusterMember } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import type { InitialMember } from "../config/values.ts";
-import { dataLayout, type MemberIdentity, originOf, requireUnused, unstarted } from "../identity/index.ts";
+import { clusterOriginOf, dataLayout, type MemberIdentity, requireUnused, unstartedMember } from "../identity/index.ts";
 import { type AskPeers, areSameAddresses, type RemoteMember, type Resolve } from "../peers/index.ts";
 import { dataLossError } from "./data-loss.ts";
 import type { FirstMember } from "./first-start.ts";
@@ -70,7 +70,7 @@ export async function requireOwnSeed(config: StartConfig, resolve: Resolve | und
  * restored from, if any.
  */
 export function firstIdentity(config: StartConfig, backup?: string): MemberIdentity {
-  const firstMembers = firstMembersOf(config).map(unstarted);
+  const firstMembers = firstMembersOf(config).map(unstartedMember);
   const ids = firstMembers.map(({ id }) => id);
   return {
     clusterId: deriveClusterId(ids, backup),
@@ -135,7 +135,7 @@ async function join(config: StartConfig, { ask, resolve }: BootstrapPorts): Prom
   const { remote, entry } = self;
   if (entry.clientUrls.length > 0)
     throw dataLossError({ memberId: entry.id, clusterId: remote.clusterId }, "published");
-  const foundMembers = remote.members.map(unstarted);
+  const foundMembers = remote.members.map(unstartedMember);
   return {
     clusterId: remote.clusterId,
     memberId: entry.id,
@@ -144,7 +144,7 @@ async function join(config: StartConfig, { ask, resolve }: BootstrapPorts): Prom
     logCreated: false,
     removed: false,
     catchingUp: true,
-    ...originOf(remote),
+    ...clusterOriginOf(remote),
   };
 }
 

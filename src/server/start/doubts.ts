@@ -1,9 +1,9 @@
 // Log messages for "doubts": the safety marks in identity.json that keep a member from voting, because its data can't
 // be trusted.
 import type { EventLog } from "../../db/member/index.ts";
-import type { Doubt } from "../identity/index.ts";
+import type { VotingBlocker } from "../identity/index.ts";
 
-export const DOUBTS: Readonly<Record<Doubt, string>> = {
+export const DOUBTS: Readonly<Record<VotingBlocker, string>> = {
   "rolled-back": "the log lacks entries that this member has acknowledged",
   corrupt: "a CORRUPT alarm is active for this member",
   forked: "this member's committed entries conflict with a leader's log",
@@ -11,7 +11,7 @@ export const DOUBTS: Readonly<Record<Doubt, string>> = {
 };
 
 /** Logs a warning for each safety mark that the operator has overridden. `cause` is the flag that overrode them. */
-export function warnOfOverrides(log: EventLog, doubts: readonly Doubt[], cause: string): void {
+export function warnOfOverrides(log: EventLog, doubts: readonly VotingBlocker[], cause: string): void {
   for (const mark of doubts)
     log.warn(
       { mark },

@@ -3,7 +3,7 @@ import { type Peer, type PeerAnswer, sharesUrl } from "../../db/join/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import type { MemberIdentity } from "../identity/index.ts";
-import { askBy, askMemberBy, type PeerAccess, reportIn } from "../peers/index.ts";
+import { createMemberQuery, createPeerQuery, type PeerAccess, toPeerReport } from "../peers/index.ts";
 
 interface Knowledge {
   readonly identity: MemberIdentity;
@@ -24,6 +24,6 @@ export function askKnownPeers(
   const known: readonly Peer[] = [...others, ...config.initialCluster.filter(({ name }) => name !== config.name)];
   // A peer may be in several of the lists, so deduplicate by URL.
   const peers = known.filter((peer, at) => known.findIndex((other) => sharesUrl(other, peer)) === at);
-  const ask = askMemberBy(askBy(access));
-  return Promise.all(peers.map(async (peer) => ({ peer, isSeed: false, report: reportIn(await ask(peer)) })));
+  const ask = createMemberQuery(createPeerQuery(access));
+  return Promise.all(peers.map(async (peer) => ({ peer, isSeed: false, report: toPeerReport(await ask(peer)) })));
 }

@@ -17,7 +17,7 @@ import {
 import { areSameAddresses } from "../peers/index.ts";
 import type { Peers } from "../peers/peers.ts";
 import { recordedCluster } from "../start-warnings.ts";
-import { damageIn, LostLogError } from "../storage/damage.ts";
+import { describeDamage, LostLogError } from "../storage/damage.ts";
 import { type DataFiles, openDataFiles } from "../storage/data-files.ts";
 import { AutoStart, type Identified } from "./auto-start.ts";
 import { warnOfOverrides } from "./doubts.ts";
@@ -108,7 +108,7 @@ function diagnose(
       ? { problem: `${wal} holds the log of this member's former id ${idText(memberId)}`, mayBeIntact }
       : undefined;
   }
-  const problem = damageIn(error);
+  const problem = describeDamage(error);
   return problem === undefined ? undefined : { problem };
 }
 

@@ -17,7 +17,7 @@ import {
   MemberRecord,
   requireUnused,
 } from "../identity/index.ts";
-import { askBy, askMemberBy } from "../peers/index.ts";
+import { createMemberQuery, createPeerQuery } from "../peers/index.ts";
 import { Peers } from "../peers/peers.ts";
 import type { DataFiles } from "../storage/data-files.ts";
 import { AutoStart, type Identified } from "./auto-start.ts";
@@ -159,13 +159,13 @@ async function discoverIdentity(
 /** Creates the identity for an empty directory without `auto`. The flags determine it, and the peers confirm it. */
 async function createIdentityFromFlags(config: StartConfig, host: WaitingHost): Promise<Listening> {
   const { runtime, files, resolve, events } = host;
-  const ask = askBy({ ...host.access, runtime, isNewcomer: true });
+  const ask = createPeerQuery({ ...host.access, runtime, isNewcomer: true });
   const expected = await bootstrap(config, { ask, files, resolve });
   events.unidentified?.();
   const isFirstStart = config.initialClusterState === "new";
   const peers = await listen(config, host, { identity: expected, isFirstStart });
   if (isFirstStart && config.initialCluster.length > 1) events.waiting?.();
-  const polling = { ask: askMemberBy(ask), clock: runtime.clock };
+  const polling = { ask: createMemberQuery(ask), clock: runtime.clock };
   const confirmed = isFirstStart ? await awaitFirstStart(config, host.waits, polling) : expected;
   const identity = { ...confirmed, peerUrls: config.initialAdvertisePeerUrls };
   const record = MemberRecord.create(dataLayout(config).identity, identity, files);

@@ -9,7 +9,7 @@ import { isSameEpoch, peerClusterId } from "../../db/join/index.ts";
 import { sleep } from "../../db/member/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import type { MemberIdentity, MemberRecord } from "../identity/index.ts";
-import { askBy, askProcesses, type PeerAccess } from "../peers/index.ts";
+import { createPeerQuery, type PeerAccess, queryProcesses } from "../peers/index.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 /** The timeout is short, because every restart can take this much longer if the member can't reach its own URL. */
@@ -67,12 +67,13 @@ async function callOwnUrls(
   // Leave out the logging callback of `access`: failing to reach one's own URL isn't worth a warning.
   const quiet = { sockets, secret, runtime, timeoutMs: TIMEOUT_MS };
   const deadlineMs = runtime.clock.now() + TIMEOUT_MS;
-  const answers = await askProcesses(urls, quiet);
+  const answers = await queryProcesses(urls, quiet);
   const others = answers.filter((answer) => answer.processId !== processId);
-  // askProcesses requests /process, which an original doesn't serve if it runs an earlier release, or without `auto`.
-  // So fall back to /members (askBy). This process doesn't serve that yet, so any response comes from another one.
+  // queryProcesses requests /process, which an original doesn't serve if it runs an earlier release, or without `auto`.
+  // So fall back to /members (createPeerQuery). This process doesn't serve that yet, so any response comes from another
+  // one.
   const needsFallback = answers.length < urls.length && runtime.clock.now() < deadlineMs;
-  const members = needsFallback ? await askBy(quiet)(urls) : [];
+  const members = needsFallback ? await createPeerQuery(quiet)(urls) : [];
   const hasDuplicate =
     others.some((other) => other.memberId === identity.memberId && other.peerClusterId === peerClusterId(identity)) ||
     members.some((other) => other.memberId === identity.memberId && isSameEpoch(other, identity));

@@ -8,7 +8,6 @@ import { type EventLog, idText } from "../../db/member/index.ts";
 import { RESERVE_MIB } from "../../db/mvcc/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import {
-  asideDirectory,
   beginQuarantine,
   countRepair,
   type DataLayout,
@@ -18,9 +17,10 @@ import {
   fitsBudget,
   listQuarantined,
   type MemberRecord,
-  moveAside,
+  moveToQuarantine,
   type QuarantineCause,
   type QuarantinedDirectory,
+  quarantinePath,
   REPAIRS_PER_DAY_MAX,
   resetStartupCrashCount,
 } from "../identity/index.ts";
@@ -140,11 +140,11 @@ export class Replacement {
     // "damaged" is only for a corrupt identity file, where that id is unknown.
     const prefix = this.#cause === "forked" ? "forked" : "removed";
     const label = record === undefined ? "damaged" : `${prefix}-${this.#formerId}`;
-    const directory = asideDirectory(this.#layout, label, files);
+    const directory = quarantinePath(this.#layout, label, files);
     beginQuarantine(this.#layout, { directory, cause: this.#cause }, files);
     if (this.#cause === "damaged") countRepair(this.#layout, { atMs: clock.wallMs(), formerId: this.#formerId }, files);
     if (record !== undefined && !record.identity.removed) record.removed();
-    await moveAside(this.#layout, directory, files);
+    await moveToQuarantine(this.#layout, directory, files);
     log.warn(
       { directory, problem },
       this.#cause === "forked"

@@ -4,12 +4,12 @@ import { execFileSync } from "node:child_process";
 import { closeSync, constants, existsSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import type { BootFile } from "../../db/member/index.ts";
-import { inheritOwnerNow } from "../../platform/files/index.ts";
+import { inheritOwnerSync } from "../../platform/files/index.ts";
 import type { DataLayout } from "../identity/index.ts";
 
 const TIME_OFFSETS = "/proc/self/timens_offsets";
 
-export function bootFileIn({ member }: DataLayout): BootFile {
+export function createBootFile({ member }: DataLayout): BootFile {
   const file = path.join(member, "lease-times");
   return {
     boot: currentBoot(),
@@ -29,7 +29,7 @@ export function bootFileIn({ member }: DataLayout): BootFile {
 /** Overwrites in place, because ext4 flushes a file that is truncated or renamed over another. */
 function overwrite(file: string, text: string): void {
   const descriptor = openSync(file, constants.O_WRONLY | constants.O_CREAT, 0o600);
-  inheritOwnerNow(file);
+  inheritOwnerSync(file);
   try {
     writeFileSync(descriptor, text);
   } finally {

@@ -6,7 +6,7 @@ import { ServerConfigError } from "../config/config-error.ts";
 export class LostLogError extends ServerConfigError {}
 
 /** Describes the corruption that an error reports, without advice. Returns undefined for other errors. */
-export function damageIn(error: unknown): string | undefined {
+export function describeDamage(error: unknown): string | undefined {
   if (error instanceof CorruptionError) return error.damage;
   return error instanceof LostLogError ? "the log is missing" : undefined;
 }

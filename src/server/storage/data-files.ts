@@ -92,7 +92,7 @@ export async function openDataFiles(
   const { scheduler, capacityBytes, segmentBytes } = adapters;
   const disk = resources.adopt(adapters.openLog(layout.wal), (opened) => opened.close());
   const nonce = runtime.randomBytes(4).readUInt32LE();
-  const { wal, recovered, repairs } = await scheduler.timeSliced(
+  const { wal, recovered, repairs } = await scheduler.runTimeSliced(
     Wal.opening(disk, {
       identity: { clusterId, memberId },
       nonce,
@@ -111,17 +111,19 @@ export async function openDataFiles(
     onFailure: engineFailure.resolve,
   });
   resources.defer(() => engines.close());
-  const found = { wal, recovered, firstMembers, engines, capacityBytes };
-  const opened = await scheduler.timeSliced(recoveringStore(found));
+  const recoveryInput = { wal, recovered, firstMembers, engines, capacityBytes };
+  const opened = await scheduler.runTimeSliced(recoveringStore(recoveryInput));
   const isForced = standingOf(identity, config) === "forcing" && !recovered.created;
-  if (isForced) await beginForcing(recordedMembership(opened, found));
+  if (isForced) await beginForcing(recordedMembership(opened, recoveryInput));
   const log = isForced ? await forceNewCluster(identity, { disk, wal, recovered }) : recovered;
   record.openedLog({ forced: config.forceNewCluster });
   const { epoch, relocation: movers, isRelocating } = record.identity;
   const { entries, hardState } = log;
-  const untaken = [isForced && hardState ? { ...opened, initial: { ...opened.initial, entries, hardState } } : opened];
+  const pendingStores = [
+    isForced && hardState ? { ...opened, initial: { ...opened.initial, entries, hardState } } : opened,
+  ];
   const storage: MemberStorage = {
-    ...found,
+    ...recoveryInput,
     recovered: log,
     clusterId,
     epoch,
@@ -131,19 +133,19 @@ export async function openDataFiles(
     relocation: isRelocating && movers && { movers, markRecorded: () => record.relocationRecorded() },
     engineFailure: engineFailure.promise,
     notes: resources.use(openNotes(layout.member, { files, adapters })),
-    takeStore: () => untaken.pop(),
+    takeStore: () => pendingStores.pop(),
     openDisk: (events) => disk.openDisk(events),
     markCaughtUp: () => record.caughtUp(),
     markRemoved: () => record.removed(),
     markForked: () => record.foundFork(),
     markUnfit: (unfit) => record.foundUnfit(unfit),
   };
-  return { storage, recorded: recordedIn(untaken, storage), recovered, isForced };
+  return { storage, recorded: membershipReader(pendingStores, storage), recovered, isForced };
 }
 
-function recordedIn(untaken: readonly RecoveredStore[], storage: MemberStorage): DataFiles["recorded"] {
+function membershipReader(pendingStores: readonly RecoveredStore[], storage: MemberStorage): DataFiles["recorded"] {
   return () => {
-    const [opened] = untaken;
+    const [opened] = pendingStores;
     assert(opened !== undefined, "the stored membership must be read before the member starts");
     return recordedMembership(opened, storage);
   };
@@ -154,8 +156,8 @@ async function forceNewCluster(
   { memberId }: MemberIdentity,
   { disk, wal, recovered }: { readonly disk: LogFiles; readonly wal: Wal; readonly recovered: Recovered },
 ): Promise<Recovered> {
-  const alone = asSoleMember(recovered, nodeIdOf(memberId));
-  const work = wal.append([alone.batch]);
+  const singleMember = asSoleMember(recovered, nodeIdOf(memberId));
+  const work = wal.append([singleMember.batch]);
   if (work !== undefined) await disk.perform(work);
-  return alone.recovered;
+  return singleMember.recovered;
 }

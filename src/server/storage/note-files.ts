@@ -12,7 +12,7 @@ interface NoteHost {
 export function openNotes(directory: string, { files, adapters }: NoteHost): NoteFiles & AsyncDisposable {
   /** Pending writes by file name. New content replaces queued content, so writes do not pile up on a slow disk. */
   const queued = new Map<string, { text: string; readonly written: Promise<void> }>();
-  let last = Promise.resolve();
+  let lastWrite = Promise.resolve();
   let isClosed = false;
   return {
     read(name) {
@@ -23,19 +23,19 @@ export function openNotes(directory: string, { files, adapters }: NoteHost): Not
       if (isClosed) return Promise.resolve();
       const note = queued.get(name) ?? {
         text,
-        written: last.then((): Promise<void> => {
+        written: lastWrite.then((): Promise<void> => {
           queued.delete(name);
           return adapters.replaceFile(path.join(directory, name), note.text);
         }),
       };
       note.text = text;
-      if (!queued.has(name)) last = note.written.catch(() => undefined);
+      if (!queued.has(name)) lastWrite = note.written.catch(() => undefined);
       queued.set(name, note);
       return note.written;
     },
     [Symbol.asyncDispose]() {
       isClosed = true;
-      return last;
+      return lastWrite;
     },
   };
 }

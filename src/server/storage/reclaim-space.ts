@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, globSync, rmSync, truncateSync } from "node:fs";
 import path from "node:path";
-import { finish, isSystemError, messageOf } from "../../base/index.ts";
+import { isSystemError, messageOf, runAllSteps } from "../../base/index.ts";
 import { freeBytes, NodeDisk } from "../../db/adapters/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
 import { COMMIT_BYTES, RESERVE_BYTES } from "../../db/mvcc/index.ts";
@@ -30,9 +30,9 @@ const REDUCED_SEGMENT_BYTES = 2 * MIB;
 const STORED_FACTOR = 1.5;
 
 /**
- * Reclaims disk space if less than RESERVE_BYTES is free. Returns false if the store still has no space for the unapplied
- * log entries, so that a normal startup would fail. After a file error it returns true, and leaves the error for the
- * startup to report.
+ * Reclaims disk space if less than RESERVE_BYTES is free. Returns false if the store still has no space for the
+ * unapplied log entries, so that a normal startup would fail. After a file error it returns true, and leaves the error
+ * for the startup to report.
  */
 export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "warn">): Promise<boolean> {
   if (!existsSync(layout.store) || freeBytes(layout.store) >= RESERVE_BYTES) return true;
@@ -81,13 +81,15 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
   const { wal, recovered, repairs } = Wal.open(disk, options);
   if (recovered.created) return 0;
   const { capacityBytes } = memoryBudget();
-  const opened = finish(recoveringStore({ recovered, engines, firstMembers: identity.firstMembers, capacityBytes }));
-  if (isTight) cutPadding(layout.wal, wal, repairs);
+  const opened = runAllSteps(
+    recoveringStore({ recovered, engines, firstMembers: identity.firstMembers, capacityBytes }),
+  );
+  if (isTight) truncatePadding(layout.wal, wal, repairs);
   const doesCopyFit = !isTight || freeBytes(layout.wal) >= wal.tail.bytes + MIB;
   await disk.perform(doesCopyFit ? repairs : withoutCopy(repairs, wal.tail.name));
   for (const work of trimmingLog(nodeIdOf(identity.memberId), wal, opened)) await disk.perform(work);
-  const unstored = recovered.entries.filter(({ index }) => index > opened.store.appliedIndex);
-  const bytes = unstored.reduce((sum, entry) => sum + (entry.type === "command" ? entry.command.length : 0), 0);
+  const unapplied = recovered.entries.filter(({ index }) => index > opened.store.appliedIndex);
+  const bytes = unapplied.reduce((sum, entry) => sum + (entry.type === "command" ? entry.command.length : 0), 0);
   await engines.close();
   engines.recover(); // a checkpoint that did not fit before may fit now
   const { bytesOnDisk, bytesInUse, checkpointBytes } = engines.open(opened.engine).sizes();
@@ -98,14 +100,14 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
 }
 
 /** Frees the unused end of the last segment, if its copy or the deletion of older segments needs that space. */
-function cutPadding(directory: string, { tail }: Wal, repairs: Work): void {
+function truncatePadding(directory: string, { tail }: Wal, repairs: Work): void {
   const isCopied = [...repairs.operations].some((each) => each.type === "rename" && each.to === tail.name);
   if (isCopied || !tail.isOnlySegment) truncateSync(path.join(directory, tail.name), tail.bytes);
 }
 
 /**
- * Changes the repairs to overwrite `segment` with its own content, instead of copying it. That also forces every page to
- * the disk. `cutPadding` must have removed the torn tail.
+ * Changes the repairs to overwrite `segment` with its own content, instead of copying it. That also forces every page
+ * to the disk. `truncatePadding` must have removed the torn tail.
  */
 function withoutCopy(repairs: Work, segment: string): Work {
   const copy = `${segment}.new`;

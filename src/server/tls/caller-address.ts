@@ -24,24 +24,24 @@ export async function callerProblem(
   const names = hosts.names.map((name) => name.toLowerCase());
   if ((addresses.length === 0 && names.length === 0) || addresses.includes(address)) return undefined;
   const suffixes = names.filter((name) => name.startsWith("*.")).map((name) => name.slice(1));
-  const decided = new AbortController();
-  const isNamed = async (): Promise<boolean> =>
-    (await resolver.namesOf(address, decided.signal))
+  const lookupAbort = new AbortController();
+  const matchesReverseLookup = async (): Promise<boolean> =>
+    (await resolver.namesOf(address, lookupAbort.signal))
       .map((name) => name.toLowerCase().replace(/\.$/, ""))
       .some((name) => names.includes(name) || suffixes.some((suffix) => name.endsWith(suffix)));
-  const leadsHere = async (name: string): Promise<boolean> =>
+  const resolvesToCaller = async (name: string): Promise<boolean> =>
     !name.startsWith("*.") &&
-    (await resolver.addressesOf(name, decided.signal)).map(canonicalAddress).includes(address);
-  setMaxListeners(0, decided.signal); // one for each name
+    (await resolver.addressesOf(name, lookupAbort.signal)).map(canonicalAddress).includes(address);
+  setMaxListeners(0, lookupAbort.signal); // one for each name
   // Run the lookups in parallel, because a negative DNS response can take seconds and the peer would time out.
-  const isAccepted = names.length > 0 && (await isAnyTrue([...names.map(leadsHere), isNamed()]));
-  decided.abort();
+  const isAccepted = names.length > 0 && (await isAnyTrue([...names.map(resolvesToCaller), matchesReverseLookup()]));
+  lookupAbort.abort();
   if (isAccepted) return undefined;
   return `the certificate is for ${printable([...addresses, ...names].join(", "))}, not for the caller's address; use --peer-skip-client-san-verification to accept it`;
 }
 
 /** Resolves with true as soon as any promise does, and otherwise with false. */
 async function isAnyTrue(answers: readonly Promise<boolean>[]): Promise<boolean> {
-  const trueOnes = answers.map(async (answer) => (await answer) || Promise.reject(new Error("no match")));
-  return await Promise.any(trueOnes).catch(() => false);
+  const matches = answers.map(async (answer) => (await answer) || Promise.reject(new Error("no match")));
+  return await Promise.any(matches).catch(() => false);
 }

@@ -2,7 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
-import { parseCertificate, textNamesIn } from "../../platform/pki/index.ts";
+import { altNamesOfType, parseCertificate } from "../../platform/pki/index.ts";
 
 /** The subject's common name. Of several, Go and etcd use the last one. */
 export function commonNameOf(certificate: X509Certificate): string | undefined {
@@ -25,7 +25,7 @@ export function certificateUser(socket: Duplex, name: UserName): string | undefi
   const x509 = namesBySocket.has(socket) ? undefined : socket.getPeerX509Certificate();
   if (x509 !== undefined) {
     const certificate = parseCertificate(x509);
-    const [uri, dns] = [textNamesIn(certificate, "uri")[0], textNamesIn(certificate, "dns")[0]];
+    const [uri, dns] = [altNamesOfType(certificate, "uri")[0], altNamesOfType(certificate, "dns")[0]];
     namesBySocket.set(socket, { cn: commonNameOf(x509), uri, dns });
   }
   return namesBySocket.get(socket)?.[name] || undefined;

@@ -10,17 +10,17 @@ import { printable } from "../../base/index.ts";
 import {
   type Certificate,
   type Chain,
+  describeHostMismatch,
   isAmong,
   isRevokedByIssuer,
   isSignedBy,
   listsSerialNumber,
   matchesHost,
-  type Presented,
+  type PeerCertificates,
   quotedName,
   type RevocationList,
   type Verification,
   verify,
-  wrongHost,
 } from "../../platform/pki/index.ts";
 import type { TlsSettings } from "../config/tls-flags.ts";
 import { commonNameOf } from "./certificate-names.ts";
@@ -57,26 +57,26 @@ export class CertificatePolicy {
   }
 
   /** `host` is the server's name or address for an outgoing connection, and undefined for an incoming connection. */
-  decide(presented: Presented, host: string | undefined): PolicyDecision {
+  decide(presented: PeerCertificates, host: string | undefined): PolicyDecision {
     const { certificates, opensslError } = presented;
     const [leaf] = certificates;
     const verdict = this.#verify(presented, host);
-    const about = (problem: string): string => `the certificate ${quotedName(leaf.x509.subject)} ${problem}`;
+    const describeProblem = (problem: string): string => `the certificate ${quotedName(leaf.x509.subject)} ${problem}`;
     // For peers, OpenSSL is set up as in Keelson 0.1.
     const isLegacyChain = this.#options.side === "peer" && opensslError === undefined;
     if (verdict.type === "unknown-ca" || (verdict.type === "invalid" && !isLegacyChain))
-      return { type: "untrusted", reason: about(verdict.problem) };
+      return { type: "untrusted", reason: describeProblem(verdict.problem) };
     const identity = { chain: verdict.chain, presented: certificates };
     const refusal = this.revocationOf(identity) ?? this.#commonNameProblem(leaf);
     if (refusal !== undefined) return { type: "refused", reason: refusal };
-    const objections = [
-      host === undefined ? this.#listedNumberProblem(certificates) : hostProblem(leaf, host),
+    const problems = [
+      host === undefined ? this.#revokedSerialProblem(certificates) : hostProblem(leaf, host),
       this.#allowedHostProblem(leaf),
-      verdict.type === "invalid" ? about(verdict.problem) : undefined,
-    ].filter((objection) => objection !== undefined);
-    const [reason] = objections;
+      verdict.type === "invalid" ? describeProblem(verdict.problem) : undefined,
+    ].filter((problem) => problem !== undefined);
+    const [reason] = problems;
     if (reason === undefined || (isLegacyChain && this.#hasLegacyNames(leaf, host)))
-      return { type: "accepted", identity, warnings: objections };
+      return { type: "accepted", identity, warnings: problems };
     return { type: "refused", reason };
   }
 
@@ -95,7 +95,7 @@ export class CertificatePolicy {
     return revoked && `certificate ${revoked.x509.serialNumber} was revoked`;
   }
 
-  #verify(presented: Presented, host: string | undefined): Verification {
+  #verify(presented: PeerCertificates, host: string | undefined): Verification {
     const { trusted } = this.#options;
     const role = host === undefined ? "client" : "server";
     if (trusted !== undefined) return verify(presented, trusted, { role, nowMs: Date.now() });
@@ -111,7 +111,7 @@ export class CertificatePolicy {
    * file are exempt, because etcd accepts the same client if it omits them. Go clients omit them, but OpenSSL adds them
    * automatically from the client's CA file.
    */
-  #listedNumberProblem([leaf, ...sent]: Chain): string | undefined {
+  #revokedSerialProblem([leaf, ...sent]: Chain): string | undefined {
     const { revocationLists, trusted = [] } = this.#options;
     const isListed = ({ serialNumber }: Certificate): boolean =>
       [serialNumber, -serialNumber].some((one) => listsSerialNumber(revocationLists, { serialNumber: one }));
@@ -141,15 +141,15 @@ export class CertificatePolicy {
   #hasLegacyNames({ x509 }: Certificate, host: string | undefined): boolean {
     const { allowedHostnames } = this.#options;
     if (host !== undefined && checkServerIdentity(host, x509.toLegacyObject()) !== undefined) return false;
-    const isFor = (name: string): boolean =>
+    const isValidFor = (name: string): boolean =>
       (isIP(name) === 0 ? x509.checkHost(name, { subject: "never" }) : x509.checkIP(name)) !== undefined;
-    return allowedHostnames.length === 0 || allowedHostnames.some(isFor);
+    return allowedHostnames.length === 0 || allowedHostnames.some(isValidFor);
   }
 }
 
 function hostProblem(leaf: Certificate, host: string): string | undefined {
   if (matchesHost(leaf, host)) return undefined;
-  return `the certificate ${wrongHost(leaf, host)}; reissue it with that host as a subject alternative name`;
+  return `the certificate ${describeHostMismatch(leaf, host)}; reissue it with that host as a subject alternative name`;
 }
 
 /** The trusted CAs that are revoked, and those below them. */

@@ -2,10 +2,10 @@
 // because some clients skip verification.
 import {
   type Chain,
+  commonNameOrDn,
   isSelfSigned,
   isUsableAs,
   keyUsageProblem,
-  nameIn,
   type TlsRole,
   verify,
 } from "../../platform/pki/index.ts";
@@ -21,18 +21,19 @@ type Files = Readonly<Record<"accepting" | "calling" | "cas", CertificateFile | 
 
 /** Returns a one-line warning with advice for each problem. */
 export function certificateWarnings(side: "client" | "peer", { accepting, calling, cas }: Files): readonly string[] {
-  const [prefix, others] = side === "peer" ? ["peer-", "members"] : ["", "clients"];
-  const mistakes = new Set<string>();
+  const [prefix, remoteParties] = side === "peer" ? ["peer-", "members"] : ["", "clients"];
+  const warnings = new Set<string>();
   const check = (own: CertificateFile | undefined, role: TlsRole, wrongPurpose: string): void => {
     if (own === undefined) return;
-    const problem = problemOf(own, role, cas);
-    if (!isUsableAs(own.certificates[0], role)) mistakes.add(wrongPurpose);
-    else if (problem !== undefined) mistakes.add(`${others} may refuse the certificate in ${own.file}: it ${problem}`);
+    const problem = verificationProblem(own, role, cas);
+    if (!isUsableAs(own.certificates[0], role)) warnings.add(wrongPurpose);
+    else if (problem !== undefined)
+      warnings.add(`${remoteParties} may refuse the certificate in ${own.file}: it ${problem}`);
   };
   check(
     accepting,
     "server",
-    `--${prefix}cert-file: ${accepting?.file} is not a server certificate, so ${others} will reject it; create one with "keelson cert member"`,
+    `--${prefix}cert-file: ${accepting?.file} is not a server certificate, so ${remoteParties} will reject it; create one with "keelson cert member"`,
   );
   check(
     side === "peer" ? calling : undefined,
@@ -40,17 +41,17 @@ export function certificateWarnings(side: "client" | "peer", { accepting, callin
     `${calling?.file} is not a client certificate, so peers will reject connections from this member; create one with "keelson cert member", or set --peer-client-cert-file`,
   );
   if (cas !== undefined && !cas.certificates.some((one) => one.x509.ca || isSelfSigned(one)))
-    mistakes.add(
-      `--${prefix}trusted-ca-file: ${cas.file} is the certificate of ${nameIn(cas.certificates[0].x509.subject)}, not of a CA, so no ${others} will be accepted; use the certificate of the CA that signed it, such as ca.crt`,
+    warnings.add(
+      `--${prefix}trusted-ca-file: ${cas.file} is the certificate of ${commonNameOrDn(cas.certificates[0].x509.subject)}, not of a CA, so no ${remoteParties} will be accepted; use the certificate of the CA that signed it, such as ca.crt`,
     );
-  return [...mistakes];
+  return [...warnings];
 }
 
 /**
  * Verifies a certificate as a peer with the same CA file would. An unknown CA is not reported, because the peer may
  * trust other CAs. Expiry has a separate warning.
  */
-function problemOf(
+function verificationProblem(
   { certificates }: CertificateFile,
   role: TlsRole,
   cas: CertificateFile | undefined,

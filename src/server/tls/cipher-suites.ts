@@ -44,8 +44,8 @@ const OPENSSL_NAMES: ReadonlyMap<string, string> = new Map<string, string>([
 export function opensslCiphers(names: readonly string[]): string | undefined {
   const known = names.map((name) => OPENSSL_NAMES.get(name));
   if (known.includes(undefined)) return undefined;
-  const older = known.filter((name) => !name?.startsWith("TLS_"));
-  const newer = known.filter((name) => name?.startsWith("TLS_"));
-  const chosen = older.length > 0 ? older : STRONG.map(([, name]) => name);
-  return [...(newer.length > 0 ? newer : TLS_1_3), ...chosen].join(":");
+  const tls12Suites = known.filter((name) => !name?.startsWith("TLS_"));
+  const tls13Suites = known.filter((name) => name?.startsWith("TLS_"));
+  const chosen = tls12Suites.length > 0 ? tls12Suites : STRONG.map(([, name]) => name);
+  return [...(tls13Suites.length > 0 ? tls13Suites : TLS_1_3), ...chosen].join(":");
 }

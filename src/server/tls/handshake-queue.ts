@@ -3,13 +3,13 @@
 // election.
 import type net from "node:net";
 
-interface Waiting {
+interface PendingHandshake {
   readonly socket: net.Socket;
   readonly begin: () => void;
 }
 
 export class HandshakeQueue {
-  #waiting: Waiting[] = [];
+  #waiting: PendingHandshake[] = [];
 
   /** Calls `begin` in a later event loop iteration, unless the socket has been closed by then. */
   add(socket: net.Socket, begin: () => void): void {

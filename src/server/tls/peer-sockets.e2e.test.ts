@@ -9,7 +9,7 @@ import { TestAuthority } from "../../../test/support/pki/openssl-authority.ts";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { ClusterSecret, TcpTransport } from "../../db/adapters/index.ts";
 import { loadConfig } from "../config/server-config.ts";
-import { askBy, type PeerAccess } from "../peers/index.ts";
+import { createPeerQuery, type PeerAccess } from "../peers/index.ts";
 import { Security } from "./security.ts";
 
 const LOCALHOST = "127.0.0.1";
@@ -78,7 +78,7 @@ test("a peer whose certificate is not allowed receives the reason", async (t) =>
   const ask = async (flags: readonly string[]): Promise<readonly string[]> => {
     const refusals: string[] = [];
     const { access } = await start(t, "a", flags);
-    assert.deepEqual(await askBy({ ...access, refused: (_, text) => void refusals.push(text) })([url]), []);
+    assert.deepEqual(await createPeerQuery({ ...access, refused: (_, text) => void refusals.push(text) })([url]), []);
     return refusals;
   };
   assert.deepEqual(await ask(flagsOf("a")), [`request rejected: ${reason}`]);

@@ -53,7 +53,7 @@ class PendingHandshakes {
   readonly #callers = new Map<string, net.Socket>();
 
   add(socket: net.Socket): void {
-    const caller = callerOf(socket);
+    const caller = remoteEndpointOf(socket);
     this.#callers.set(caller, socket);
     socket.on("close", () => {
       if (this.#callers.get(caller) === socket) this.#callers.delete(caller);
@@ -63,10 +63,10 @@ class PendingHandshakes {
   }
 
   end(socket: net.Socket): void {
-    this.#callers.delete(callerOf(socket));
+    this.#callers.delete(remoteEndpointOf(socket));
   }
 }
 
-function callerOf({ remoteAddress, remotePort }: net.Socket): string {
+function remoteEndpointOf({ remoteAddress, remotePort }: net.Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }

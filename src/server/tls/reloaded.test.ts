@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { pino } from "pino";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { RefusalLog } from "./refusal-log.ts";
-import { Reloaded } from "./reloaded.ts";
+import { Reloadable } from "./reloaded.ts";
 
 test("files are reloaded when a symlink is replaced, as for a Kubernetes secret", async (t) => {
   const directory = temporaryDirectory();
@@ -18,7 +18,7 @@ test("files are reloaded when a symlink is replaced, as for a Kubernetes secret"
   write("first");
   const { promise, resolve } = Promise.withResolvers<string>();
   const file = path.join(directory, "data", "secret");
-  const reloaded = await Reloaded.open({
+  const reloaded = await Reloadable.open({
     files: [file],
     make: (files) => String(files.get(file)),
     changed: resolve,

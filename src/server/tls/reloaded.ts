@@ -7,7 +7,7 @@ import type { FileContents } from "./tls-context.ts";
 
 const POLL_MS = 5000;
 
-export interface ReloadedOptions<T> {
+export interface ReloadableOptions<T> {
   readonly files: readonly string[];
   /** See SecuritySettings.inMemory. */
   readonly inMemory?: FileContents | undefined;
@@ -19,29 +19,29 @@ export interface ReloadedOptions<T> {
 }
 
 /** The file contents, or the error if a file can't be read. */
-type Found = FileContents | Error;
+type ReadResult = FileContents | Error;
 
-export class Reloaded<T> {
-  readonly #options: ReloadedOptions<T>;
+export class Reloadable<T> {
+  readonly #options: ReloadableOptions<T>;
   /** The contents that were last used, or last found to be unusable. */
-  #used: Found;
+  #lastApplied: ReadResult;
   /** The contents that the last poll found. */
-  #seen: Found | undefined;
+  #lastPolled: ReadResult | undefined;
   #value: T;
   #isPolling = false;
   readonly #timer: NodeJS.Timeout | undefined;
 
-  private constructor(options: ReloadedOptions<T>, value: T, used: FileContents) {
+  private constructor(options: ReloadableOptions<T>, value: T, used: FileContents) {
     this.#options = options;
     this.#value = value;
-    this.#used = used;
+    this.#lastApplied = used;
     if (this.hasFiles) this.#timer = setInterval(() => void this.#poll(), options.pollMs ?? POLL_MS).unref();
   }
 
   /** Throws a one-line error if a file can't be read or used. */
-  static async open<T>(options: ReloadedOptions<T>): Promise<Reloaded<T>> {
+  static async open<T>(options: ReloadableOptions<T>): Promise<Reloadable<T>> {
     const contents = await readFiles(options);
-    return new Reloaded(options, options.make(contents), contents);
+    return new Reloadable(options, options.make(contents), contents);
   }
 
   get value(): T {
@@ -58,7 +58,7 @@ export class Reloaded<T> {
    */
   async reload(): Promise<void> {
     const contents = await readFiles(this.#options).catch(asError);
-    if (!isSame(contents, this.#used)) this.#use(contents);
+    if (!isSame(contents, this.#lastApplied)) this.#apply(contents);
   }
 
   close(): void {
@@ -70,14 +70,15 @@ export class Reloaded<T> {
     if (this.#isPolling) return; // the previous poll is still waiting for the disk
     this.#isPolling = true;
     const found = await readFiles(this.#options).catch(asError);
-    if (!isSame(found, this.#used) && this.#seen !== undefined && isSame(found, this.#seen)) this.#use(found);
-    this.#seen = found;
+    if (!isSame(found, this.#lastApplied) && this.#lastPolled !== undefined && isSame(found, this.#lastPolled))
+      this.#apply(found);
+    this.#lastPolled = found;
     this.#isPolling = false;
   }
 
-  #use(contents: Found): void {
+  #apply(contents: ReadResult): void {
     const { files, make, changed, log } = this.#options;
-    this.#used = contents;
+    this.#lastApplied = contents;
     try {
       if (contents instanceof Error) throw contents;
       this.#value = make(contents);
@@ -90,12 +91,12 @@ export class Reloaded<T> {
   }
 }
 
-async function readFiles<T>({ files, inMemory }: ReloadedOptions<T>): Promise<FileContents> {
+async function readFiles<T>({ files, inMemory }: ReloadableOptions<T>): Promise<FileContents> {
   const read = async (file: string) => [file, inMemory?.get(file) ?? (await readCredentialFile(file))] as const;
   return new Map(await Promise.all([...new Set(files)].map(read)));
 }
 
-function isSame(one: Found, other: Found): boolean {
+function isSame(one: ReadResult, other: ReadResult): boolean {
   if (one instanceof Error || other instanceof Error)
     return one instanceof Error && other instanceof Error && one.message === other.message;
   return [...one].every(([file, bytes]) => other.get(file)?.equals(bytes));

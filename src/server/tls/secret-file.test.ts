@@ -1,16 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ClusterSecret } from "../../db/adapters/index.ts";
-import { secretIn } from "./secret-file.ts";
+import { parseSecretFile } from "./secret-file.ts";
 
 const [SECRET, NEXT] = ["0123456789abcdef".repeat(2), "fedcba9876543210".repeat(2)];
 const STATEMENT = { role: "caller", parts: [Buffer.from("random")] } as const;
 
 const read = (bytes: Buffer): ClusterSecret =>
-  secretIn(new Map([["secret", bytes]]), { peerSecretFile: "secret", allowsInsecurePeers: false }) ?? assert.fail();
+  parseSecretFile(new Map([["secret", bytes]]), { peerSecretFile: "secret", allowsInsecurePeers: false }) ??
+  assert.fail();
 
 const accepts = (called: ClusterSecret, caller: ClusterSecret): boolean =>
-  called.isProven(caller.prove(STATEMENT), STATEMENT);
+  called.verifyProof(caller.prove(STATEMENT), STATEMENT);
 
 /** Encodes the lines with every combination of encoding, byte order mark and line ending. */
 function tlsFilesOf(...lines: readonly string[]): readonly Buffer[] {
@@ -72,7 +73,7 @@ test("a comment line authenticates a joining member only if the secret file has 
       .entries()) {
       const savedAlike = (...others: string[]) => read(tlsFilesOf(...others)[at] ?? assert.fail());
       for (const proof of savedAlike(COMMENT, NEXT).proveAsMember(STATEMENT))
-        assert.ok(!called.isProven(proof, STATEMENT));
+        assert.ok(!called.verifyProof(proof, STATEMENT));
       assert.ok(!accepts(called, savedAlike(COMMENT)));
       assert.ok(accepts(called, savedAlike(SECRET)) && acceptsMember(savedAlike(SECRET), called));
     }
@@ -85,7 +86,7 @@ test("members whose secret files share only a comment line still authenticate du
     const [before, now] = [readAsBefore(file), read(tlsFilesOf(COMMENT, NEXT)[at] ?? assert.fail())];
     assert.ok(acceptsMember(now, read(file)));
     if (before !== undefined)
-      assert.ok(acceptsMember(now, before) && before.isProven(now.proveAsMember(STATEMENT)[0], STATEMENT));
+      assert.ok(acceptsMember(now, before) && before.verifyProof(now.proveAsMember(STATEMENT)[0], STATEMENT));
   }
   // No release started with a short comment, so no member can depend on this file's comments.
   assert.ok(!acceptsMember(read(Buffer.from(`#\n${COMMENT}\n${SECRET}`)), read(Buffer.from(COMMENT))));
@@ -94,7 +95,7 @@ test("members whose secret files share only a comment line still authenticate du
 test("errors and warnings about the peer secret file include the line number", () => {
   const warningsOf = (text: string): string => {
     const warnings: string[] = [];
-    secretIn(new Map([["s", Buffer.from(text)]]), { peerSecretFile: "s", allowsInsecurePeers: false }, (line) =>
+    parseSecretFile(new Map([["s", Buffer.from(text)]]), { peerSecretFile: "s", allowsInsecurePeers: false }, (line) =>
       warnings.push(line),
     );
     return warnings.join();

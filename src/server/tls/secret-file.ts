@@ -21,7 +21,7 @@ interface Line {
  * Parses the peer secret file; undefined if none is configured. Throws a one-line error if a secret is too short or
  * missing. Errors and warnings name lines, but never quote them.
  */
-export function secretIn(
+export function parseSecretFile(
   files: FileContents,
   { peerSecretFile, allowsInsecurePeers }: Pick<SecuritySettings, "peerSecretFile" | "allowsInsecurePeers">,
   warn?: (text: string) => void,
@@ -32,10 +32,10 @@ export function secretIn(
   const lines = decoded.length > 0 ? decoded : raw;
   const hasComments = lines.some(isComment) && !lines.every(isComment);
   const everyLine = [...secretsIn(raw), ...withGarbledForms(secretsIn(decoded))];
-  const [first, ...others] = new Set(hasComments ? secretsBesideComments({ raw, decoded }) : everyLine);
+  const [first, ...others] = new Set(hasComments ? nonCommentSecrets({ raw, decoded }) : everyLine);
   if (first === undefined)
     throw new Error(
-      `${peerSecretFile} must have a secret of at least ${SECRET_CHARS_MIN} characters on one line, such as the output of "openssl rand -hex 32"; ${mistakeIn(lines)}`,
+      `${peerSecretFile} must have a secret of at least ${SECRET_CHARS_MIN} characters on one line, such as the output of "openssl rand -hex 32"; ${describeProblem(lines)}`,
     );
   const legacy = hasComments ? everyLine : [];
   const warning =
@@ -47,7 +47,7 @@ export function secretIn(
 function linesOf(content: string): readonly Line[] {
   return content
     .split("\n")
-    .map((line, at) => ({ number: at + 1, text: line.trim() }))
+    .map((line, index) => ({ number: index + 1, text: line.trim() }))
     .filter(({ text }) => text !== "");
 }
 
@@ -61,7 +61,7 @@ function withoutComments(lines: readonly Line[]): readonly Line[] {
 }
 
 /** Prefers the correctly decoded lines, because decoding UTF-16 as UTF-8 may split a comment in two. */
-function secretsBesideComments({ raw, decoded }: Record<"raw" | "decoded", readonly Line[]>): readonly string[] {
+function nonCommentSecrets({ raw, decoded }: Record<"raw" | "decoded", readonly Line[]>): readonly string[] {
   const secrets = secretsIn(withoutComments(decoded));
   return secrets.length > 0 ? withGarbledForms(secrets) : secretsIn(withoutComments(raw));
 }
@@ -75,7 +75,7 @@ function isShort({ text }: Line): boolean {
   return text.length < SECRET_CHARS_MIN;
 }
 
-function mistakeIn(lines: readonly Line[]): string {
+function describeProblem(lines: readonly Line[]): string {
   const short = withoutComments(lines).find(isShort) ?? lines.find(isShort);
   if (short === undefined) return "it is empty";
   return `line ${short.number} ${isComment(short) ? "is only a comment" : `has only ${short.text.length}`}`;
@@ -83,7 +83,7 @@ function mistakeIn(lines: readonly Line[]): string {
 
 function commentWarning(lines: readonly Line[]): string {
   return (
-    `${placeOf(lines.filter(isComment))}: a # comment cannot be used to join the cluster, ` +
+    `${formatLineNumbers(lines.filter(isComment))}: a # comment cannot be used to join the cluster, ` +
     "but anyone who knows it can still impersonate an existing member, " +
     "because releases before 0.3 use it as a secret. Remove it once all members run 0.3 or newer, and share the same secret"
   );
@@ -93,10 +93,10 @@ function commentWarning(lines: readonly Line[]): string {
 function proseWarning(secrets: readonly Line[]): string | undefined {
   const prose = secrets.filter((line) => isComment(line) || (secrets.length > 1 && line.text.includes(" ")));
   if (prose.length === 0) return undefined;
-  return `${placeOf(prose)}: this looks like a comment, but is used as a secret that allows joining the cluster. If it can be guessed, replace it`;
+  return `${formatLineNumbers(prose)}: this looks like a comment, but is used as a secret that allows joining the cluster. If it can be guessed, replace it`;
 }
 
-function placeOf(lines: readonly Line[]): string {
+function formatLineNumbers(lines: readonly Line[]): string {
   return lines.map(({ number }) => `line ${number}`).join(", ");
 }
 
@@ -120,7 +120,7 @@ function decode(bytes: Buffer): string {
  */
 function garbledForms(secret: string): readonly string[] {
   if (!/^[ -~]+$/.test(secret)) return [];
-  const texts = ["", "\ufeff"].flatMap((mark) => ["", "\n", "\r\n"].map((ending) => mark + secret + ending));
+  const texts = ["", "\ufeff"].flatMap((bom) => ["", "\n", "\r\n"].map((ending) => bom + secret + ending));
   const files = texts.flatMap((text) => [Buffer.from(text, "utf16le"), Buffer.from(text, "utf16le").swap16()]);
   return files.map((file) => file.toString().replace(/\n.*/s, "").trim());
 }

@@ -5,7 +5,7 @@ import tls, { type TLSSocket } from "node:tls";
 import { assert } from "../../base/index.ts";
 import { type Address, TCP_OPTIONS } from "../../db/adapters/index.ts";
 import { withLookup } from "../../platform/dns/index.ts";
-import { hostsIn, opensslErrorOn, presentedOn } from "../../platform/pki/index.ts";
+import { hostsIn, opensslErrorOf, readPeerCertificates } from "../../platform/pki/index.ts";
 import { callerProblem } from "./caller-address.ts";
 import type { PolicyDecision, VerifiedIdentity } from "./certificate-policy.ts";
 import { HandshakeQueue } from "./handshake-queue.ts";
@@ -46,7 +46,7 @@ export interface AcceptorOptions {
 export class SecureSockets {
   readonly #options: SecureSocketsOptions;
   /** Connections whose other end has shown a certificate. */
-  readonly #proven = new Map<TLSSocket, VerifiedIdentity>();
+  readonly #verifiedSockets = new Map<TLSSocket, VerifiedIdentity>();
   readonly #queue = new HandshakeQueue();
   readonly #stepMsMax: number;
   #context: TlsContext;
@@ -60,7 +60,7 @@ export class SecureSockets {
   /** Uses `context` for new connections, and closes those whose certificates it revokes. */
   replaceContext(context: TlsContext): void {
     this.#context = context;
-    for (const [socket, identity] of this.#proven) {
+    for (const [socket, identity] of this.#verifiedSockets) {
       const refusal = socket.destroyed ? undefined : context.policy.revocationOf(identity);
       if (refusal !== undefined) this.#refuse(socket, refusal);
     }
@@ -73,29 +73,29 @@ export class SecureSockets {
   acceptor(options: AcceptorOptions): ((socket: net.Socket) => void) | undefined {
     if (this.#context.accepting === undefined) return undefined;
     return (socket) =>
-      this.#whenBegun(socket, (first) => {
+      this.#peekFirstByte(socket, (first) => {
         if (first !== HANDSHAKE_RECORD && options.plain !== undefined) options.plain(socket);
         else this.#queue.add(socket, () => this.#accept(socket, options));
       });
   }
 
-  /** Waits for the client's first byte, and passes it to `begun` without consuming it. */
-  #whenBegun(socket: net.Socket, begun: (first: number | undefined) => void): void {
-    const late = setTimeout(() => this.#refuse(socket, "timed out waiting for the first byte"), this.#stepMsMax);
+  /** Waits for the client's first byte, and passes it to `onByte` without consuming it. */
+  #peekFirstByte(socket: net.Socket, onByte: (first: number | undefined) => void): void {
+    const timeout = setTimeout(() => this.#refuse(socket, "timed out waiting for the first byte"), this.#stepMsMax);
     socket.on("error", () => socket.destroy());
-    socket.on("close", () => clearTimeout(late));
+    socket.on("close", () => clearTimeout(timeout));
     socket.once("readable", () => {
-      clearTimeout(late);
+      clearTimeout(timeout);
       const bytes: Buffer | null = socket.read();
       if (bytes === null) return this.#refuse(socket, undefined); // the caller has disconnected
       socket.unshift(bytes);
-      begun(bytes[0]);
+      onByte(bytes[0]);
     });
   }
 
   /** Starts a connection; `ready` is called when bytes can be sent. Fails like a socket: "error", then "close". */
   connect({ host, port, source }: Address, ready: () => void): TLSSocket {
-    const { calling: secureContext, checksCalled } = this.#context;
+    const { calling: secureContext, verifiesServers } = this.#context;
     // The policy replaces Node's checks. Like them, it runs before any application data is sent.
     const unchecked = { rejectUnauthorized: false, checkServerIdentity: () => undefined };
     const servername = net.isIP(host) === 0 ? host : ""; // RFC 6066: names only
@@ -107,25 +107,25 @@ export class SecureSockets {
     const { noDelay, keepAlive, keepAliveInitialDelay } = TCP_OPTIONS; // tls.connect ignores them
     secured.once("connect", () => secured.setNoDelay(noDelay).setKeepAlive(keepAlive, keepAliveInitialDelay));
     secured.once("secureConnect", () => {
-      const decision = this.#decide(secured, { opensslError: opensslErrorOn(secured), host });
-      if (decision.type === "accepted" || !checksCalled) ready();
+      const decision = this.#decide(secured, { opensslError: opensslErrorOf(secured), host });
+      if (decision.type === "accepted" || !verifiesServers) ready();
       else secured.destroy(new Error(decision.reason));
     });
     return secured;
   }
 
   #accept(plain: net.Socket, acceptor: AcceptorOptions): void {
-    const { accepting: secureContext, checksCallers } = this.#context;
+    const { accepting: secureContext, verifiesClients } = this.#context;
     assert(secureContext !== undefined, "a reload never removes the server certificate");
     const address = addressOf(plain); // a closed socket has none
     startServerHandshake(plain, {
       secureContext,
-      requiresCertificate: checksCallers,
+      requiresCertificate: verifiesClients,
       protocols: acceptor.protocols ?? [],
       timeoutMs: this.#stepMsMax,
       failed: (reason) => this.#options.refused(address, reason),
       completed: (socket, opensslError) => {
-        const decision = checksCallers ? this.#decide(socket, { opensslError, host: undefined }) : undefined;
+        const decision = verifiesClients ? this.#decide(socket, { opensslError, host: undefined }) : undefined;
         if (decision?.type === "untrusted") this.#refuse(socket, decision.reason, address);
         else void this.#admit(socket, { decision, address }, acceptor);
       },
@@ -142,15 +142,15 @@ export class SecureSockets {
   ): PolicyDecision {
     let decision: PolicyDecision;
     try {
-      decision = this.#context.policy.decide(presentedOn(socket, opensslError), host);
+      decision = this.#context.policy.decide(readPeerCertificates(socket, opensslError), host);
     } catch {
       decision = { type: "untrusted", reason: "the certificate cannot be parsed" };
     }
     socket.authorized = decision.type === "accepted";
     if (decision.type !== "accepted") return decision;
     for (const warning of decision.warnings) this.#options.tolerated(host ?? addressOf(socket), warning);
-    this.#proven.set(socket, decision.identity);
-    socket.on("close", () => this.#proven.delete(socket));
+    this.#verifiedSockets.set(socket, decision.identity);
+    socket.on("close", () => this.#verifiedSockets.delete(socket));
     return decision;
   }
 
@@ -160,9 +160,9 @@ export class SecureSockets {
     { decision, address }: { readonly decision: PolicyDecision | undefined; readonly address: string },
     { secured, dismiss }: AcceptorOptions,
   ): Promise<void> {
-    const late = setTimeout(() => this.#refuse(socket, "the DNS lookup of its address timed out"), this.#stepMsMax);
+    const timeout = setTimeout(() => this.#refuse(socket, "the DNS lookup of its address timed out"), this.#stepMsMax);
     const refusal = await (decision && this.#refusalOf(decision, address));
-    clearTimeout(late);
+    clearTimeout(timeout);
     if (socket.destroyed) return;
     if (refusal === undefined) return secured(socket);
     const reason = `client certificate authentication failed: ${refusal}`;

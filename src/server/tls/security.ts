@@ -12,8 +12,8 @@ import type { PeerAccess } from "../peers/index.ts";
 import { ExpiryWarnings } from "./expiry-warnings.ts";
 import { peerSockets } from "./peer-sockets.ts";
 import { RefusalLog } from "./refusal-log.ts";
-import { Reloaded, type ReloadedOptions } from "./reloaded.ts";
-import { secretIn } from "./secret-file.ts";
+import { Reloadable, type ReloadableOptions } from "./reloaded.ts";
+import { parseSecretFile } from "./secret-file.ts";
 import { SecureSockets } from "./secure-sockets.ts";
 import { ensureSelfSigned } from "./self-signed.ts";
 import {
@@ -23,21 +23,21 @@ import {
   type TlsContext,
   tlsFilesOf,
 } from "./tls-context.ts";
-import { weaknessesOf } from "./weaknesses.ts";
+import { securityWarnings } from "./weaknesses.ts";
 
 const RENEWAL_CHECK_MS = 3_600_000;
 
 /** TLS for clients, or for peers. */
 interface Side {
   readonly sockets: SecureSockets;
-  readonly context: Reloaded<TlsContext>;
+  readonly context: Reloadable<TlsContext>;
   readonly failures: RefusalLog;
 }
 
 interface SecurityParts {
   readonly clients: Side;
   readonly peers: Side;
-  readonly secret: Reloaded<ClusterSecret | undefined>;
+  readonly secret: Reloadable<ClusterSecret | undefined>;
   /** Regenerates self-signed certificates that are corrupt or about to expire. */
   readonly renew: () => Promise<unknown>;
 }
@@ -49,7 +49,7 @@ export class Security {
   readonly #warnings: ExpiryWarnings;
   readonly #renewals: NodeJS.Timeout;
   #renewal: Promise<void> | undefined;
-  readonly #hangUp = (): void => void this.reload();
+  readonly #onSighup = (): void => void this.reload();
 
   private constructor(parts: SecurityParts, { security, peerLocalAddress }: ServerConfig, log: Logger) {
     const { clients, peers, secret } = parts;
@@ -70,7 +70,7 @@ export class Security {
     this.#renewals = setInterval(() => this.#renew(log), RENEWAL_CHECK_MS).unref();
     // Without files there is nothing to reload, and the signal terminates the process as usual, for example when its
     // terminal is closed.
-    if (this.#reloaded.some(({ hasFiles }) => hasFiles)) process.on("SIGHUP", this.#hangUp);
+    if (this.#reloadables.some(({ hasFiles }) => hasFiles)) process.on("SIGHUP", this.#onSighup);
   }
 
   /**
@@ -79,16 +79,17 @@ export class Security {
    */
   static async open(config: ServerConfig, log: Logger, repaired?: () => void): Promise<Security> {
     const { clients, peers, peerSecretFile, inMemory } = config.security;
-    for (const weakness of weaknessesOf(config)) log.warn(weakness);
-    const certified = (side: TlsSettings): Promise<TlsSettings> => ensureSelfSigned(side, config, { log, repaired });
+    for (const weakness of securityWarnings(config)) log.warn(weakness);
+    const withCertificate = (side: TlsSettings): Promise<TlsSettings> =>
+      ensureSelfSigned(side, config, { log, repaired });
     const parts = {
-      renew: () => Promise.all([clients, peers].map(certified)),
-      clients: await openSide(await certified(clients), log),
-      peers: await openSide(await certified(peers), log, inMemory),
+      renew: () => Promise.all([clients, peers].map(withCertificate)),
+      clients: await openSide(await withCertificate(clients), log),
+      peers: await openSide(await withCertificate(peers), log, inMemory),
       secret: await openFiles("--peer-secret-file", {
         files: peerSecretFile === undefined ? [] : [peerSecretFile],
         inMemory,
-        make: (files) => secretIn(files, config.security, (warning) => log.warn(warning)),
+        make: (files) => parseSecretFile(files, config.security, (warning) => log.warn(warning)),
         log,
       }),
     };
@@ -111,14 +112,14 @@ export class Security {
     return [...new Map(all.map((expiry) => [expiry.file, expiry])).values()];
   }
 
-  get #reloaded(): readonly Pick<Reloaded<unknown>, "hasFiles" | "reload" | "close">[] {
+  get #reloadables(): readonly Pick<Reloadable<unknown>, "hasFiles" | "reload" | "close">[] {
     const { clients, peers, secret } = this.#parts;
     return [clients.context, peers.context, secret];
   }
 
   /** Reads all files again, as after SIGHUP. */
   async reload(): Promise<void> {
-    await Promise.all(this.#reloaded.map((files) => files.reload()));
+    await Promise.all(this.#reloadables.map((files) => files.reload()));
     this.#warnings.check();
   }
 
@@ -137,9 +138,9 @@ export class Security {
 
   close(): void {
     clearInterval(this.#renewals);
-    process.off("SIGHUP", this.#hangUp);
+    process.off("SIGHUP", this.#onSighup);
     this.#warnings.close();
-    for (const files of this.#reloaded) files.close();
+    for (const files of this.#reloadables) files.close();
   }
 }
 
@@ -148,8 +149,8 @@ async function openSide(settings: TlsSettings, log: Logger, inMemory?: FileConte
   const failures = new RefusalLog((address, reason) =>
     log.warn({ address, reason }, `rejected connection on ${side} endpoint: TLS handshake failed`),
   );
-  const logMistakes = ({ mistakes }: TlsContext): void => {
-    for (const mistake of mistakes) log.warn(mistake);
+  const logWarnings = ({ mistakes }: TlsContext): void => {
+    for (const warning of mistakes) log.warn(warning);
   };
   const trustedPem = side === "peer" && settings.caFile !== undefined ? await loadTrustedPemWriter() : undefined;
   const context = await openFiles<TlsContext>(`TLS for ${side}s`, {
@@ -157,12 +158,12 @@ async function openSide(settings: TlsSettings, log: Logger, inMemory?: FileConte
     inMemory,
     make: (files) => createTlsContext(settings, files, trustedPem),
     changed(changed) {
-      logMistakes(changed);
+      logWarnings(changed);
       sockets.replaceContext(changed);
     },
     log: log.child({ side }), // both sides often use the same files, and each reports their changes
   });
-  logMistakes(context.value);
+  logWarnings(context.value);
   const refused = (address: string, reason: string | undefined): void => failures.refused(address, reason);
   const warnings = new RefusalLog((address, reason) =>
     log.warn({ address, reason }, "accepted a peer's certificate that etcd would refuse"),
@@ -172,9 +173,9 @@ async function openSide(settings: TlsSettings, log: Logger, inMemory?: FileConte
   return { sockets, context, failures };
 }
 
-async function openFiles<T>(what: string, options: ReloadedOptions<T>): Promise<Reloaded<T>> {
+async function openFiles<T>(what: string, options: ReloadableOptions<T>): Promise<Reloadable<T>> {
   try {
-    return await Reloaded.open(options);
+    return await Reloadable.open(options);
   } catch (error) {
     throw new ServerConfigError(`${what}: ${messageOf(error)}`);
   }

@@ -21,7 +21,7 @@ export interface RenewalReport {
 }
 
 /** Why a certificate must be created. */
-type Need = { readonly type: "missing" | "expiring" } | { readonly type: "damaged"; readonly problem: string };
+type RenewalReason = { readonly type: "missing" | "expiring" } | { readonly type: "damaged"; readonly problem: string };
 
 /**
  * Returns the settings with a self-signed certificate, which is generated unless a valid one exists. Settings that
@@ -36,25 +36,25 @@ export async function ensureSelfSigned(
   if (settings.selfSigned === undefined) return settings;
   const directory = path.resolve(config.dataDir, "fixtures", settings.side);
   const certificate = { certFile: path.join(directory, "cert.pem"), keyFile: path.join(directory, "key.pem") };
-  const need = await needOf(certificate);
-  if (need === undefined) return { ...settings, certificate };
+  const reason = await renewalReasonOf(certificate);
+  if (reason === undefined) return { ...settings, certificate };
   const days = 365 * settings.selfSigned.years;
   const created = await selfSigned({ name: config.name.slice(0, 64), hosts: hosts(settings, config), days });
   const file = certificate.certFile;
   try {
     await replaceKeyPair(certificate, created);
   } catch (error) {
-    if (need.type !== "expiring") throw error;
+    if (reason.type !== "expiring") throw error;
     log.warn({ file, error: messageOf(error) }, "cannot renew the self-signed certificate; the old one stays in use");
     return { ...settings, certificate };
   }
-  if (need.type === "damaged") log.warn({ problem: need.problem }, "regenerated the self-signed certificate");
-  if (need.type === "expiring") log.info({ file }, "renewed the self-signed certificate");
-  if (need.type !== "missing") repaired?.();
+  if (reason.type === "damaged") log.warn({ problem: reason.problem }, "regenerated the self-signed certificate");
+  if (reason.type === "expiring") log.info({ file }, "renewed the self-signed certificate");
+  if (reason.type !== "missing") repaired?.();
   return { ...settings, certificate };
 }
 
-async function needOf(pair: KeyPairFiles): Promise<Need | undefined> {
+async function renewalReasonOf(pair: KeyPairFiles): Promise<RenewalReason | undefined> {
   const files = new Map<string, Buffer>();
   for (const file of [pair.certFile, pair.keyFile]) {
     try {

@@ -29,7 +29,7 @@ export interface ServerHandshakeOptions {
 const SIGNATURE_FAILURE = /:(rsa|elliptic curve|digital envelope|asn1 encoding) routines:/;
 
 /** The handle through which `tls.Server` reads OpenSSL's verdict; Node's types lack it. */
-interface Verified {
+interface SslHandle {
   readonly ssl: { verifyError(): { readonly code: string } | null };
 }
 
@@ -42,15 +42,15 @@ export function startServerHandshake(plain: net.Socket, options: ServerHandshake
     requestCert: requiresCertificate,
     rejectUnauthorized: requiresCertificate,
     ALPNProtocols: [...protocols],
-  }) as TLSSocket & Verified;
+  }) as TLSSocket & SslHandle;
   let isPending = true;
   const close = (reason: string | undefined): void => {
     if (isPending) failed(reason);
     isPending = false;
-    clearTimeout(late);
+    clearTimeout(timeout);
     socket.destroy();
   };
-  const late = setTimeout(() => close("the handshake timed out"), timeoutMs);
+  const timeout = setTimeout(() => close("the handshake timed out"), timeoutMs);
   const hangUp = (): void => close(undefined);
   // Without a `tls.Server`, a damaged record after the handshake is reported only as "_tlsError".
   for (const event of ["error", "_tlsError"]) socket.on(event, (error) => close(reasonOf(error)));
@@ -58,7 +58,7 @@ export function startServerHandshake(plain: net.Socket, options: ServerHandshake
   socket.once("secure", () => {
     if (!isPending) return;
     isPending = false;
-    clearTimeout(late);
+    clearTimeout(timeout);
     socket.off("end", hangUp).off("close", hangUp);
     completed(socket, socket.ssl.verifyError()?.code);
   });

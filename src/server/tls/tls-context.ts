@@ -6,12 +6,12 @@ import {
   type Certificate,
   CertificateError,
   certificatesIn,
+  describeWeakCertificate,
   keyPairProblem,
   parseCertificate,
   pemOf,
   privateKeyIn,
   revocationListsIn,
-  weaknessIn,
 } from "../../platform/pki/index.ts";
 import type { TrustedPemWriter } from "../certificates/index.ts";
 import type { KeyPairFiles, TlsSettings } from "../config/tls-flags.ts";
@@ -32,9 +32,9 @@ export interface TlsContext {
   readonly accepting: SecureContext | undefined;
   readonly calling: SecureContext;
   /** Whether the certificates of incoming connections are verified. */
-  readonly checksCallers: boolean;
+  readonly verifiesClients: boolean;
   /** Whether server certificates are verified on outgoing connections. */
-  readonly checksCalled: boolean;
+  readonly verifiesServers: boolean;
   readonly policy: CertificatePolicy;
   readonly expiries: readonly CertificateExpiry[];
   /** Warnings about files that are only partly usable, or don't fit their use. One line each, with advice. */
@@ -71,12 +71,12 @@ export function createTlsContext(
   const skip = (problem: string): void => void skipped.push(`${caFile} ${problem}: that part is ignored`);
   const cas = caFile === undefined ? undefined : readCertificates(caFile, files, skip);
   const revocationLists = crlFile === undefined ? [] : read(crlFile, files, revocationListsIn);
-  const trust = cas && trustIn(cas, trustedPem);
+  const trust = cas && trustOptionsOf(cas, trustedPem);
   return {
     accepting: accepting && secureContextOf(settings, accepting, trust),
     calling: secureContextOf(settings, calling, trust),
-    checksCallers: settings.requiresCertificate,
-    checksCalled: settings.selfSigned === undefined,
+    verifiesClients: settings.requiresCertificate,
+    verifiesServers: settings.selfSigned === undefined,
     policy: new CertificatePolicy({ ...settings, trusted: cas?.certificates, revocationLists }),
     expiries: expiriesOf([accepting, calling], cas),
     mistakes: [...skipped, ...certificateWarnings(settings.side, { accepting, calling, cas })],
@@ -89,14 +89,17 @@ export function expiryOfKeyPair(pair: KeyPairFiles, files: FileContents): number
 }
 
 /** In both forms, as in Go, an intermediate CA is trusted without its root. */
-function trustIn({ certificates }: CertificateFile, trustedPem: TrustedPemWriter | undefined): SecureContextOptions {
+function trustOptionsOf(
+  { certificates }: CertificateFile,
+  trustedPem: TrustedPemWriter | undefined,
+): SecureContextOptions {
   if (trustedPem !== undefined) return { ca: certificates.map(({ x509 }) => trustedPem(x509)) };
   return { ca: certificates.map(({ x509 }) => x509.toString()), allowPartialTrustChain: true };
 }
 
 function secureContextOf(
   { minVersion, maxVersion, ciphers }: TlsSettings,
-  own: KeyPair | undefined,
+  keyPair: KeyPair | undefined,
   trust: SecureContextOptions | undefined,
 ): SecureContext {
   const options: SecureContextOptions = {
@@ -109,13 +112,13 @@ function secureContextOf(
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
     sessionIdContext: "keelson",
     ...trust,
-    ...(own !== undefined && { cert: own.certificates.map(({ x509 }) => x509).join(""), key: own.key }),
+    ...(keyPair !== undefined && { cert: keyPair.certificates.map(({ x509 }) => x509).join(""), key: keyPair.key }),
   };
   try {
     return tls.createSecureContext(options);
   } catch (error) {
-    const weakness = weaknessIn(error);
-    throw weakness === undefined ? error : new Error(`${own?.file} ${weakness}`);
+    const weakness = describeWeakCertificate(error);
+    throw weakness === undefined ? error : new Error(`${keyPair?.file} ${weakness}`);
   }
 }
 
@@ -155,10 +158,10 @@ function expiriesOf(
   own: readonly (CertificateFile | undefined)[],
   cas: CertificateFile | undefined,
 ): readonly CertificateExpiry[] {
-  const endOf = ({ x509 }: Certificate): number => x509.validToDate.getTime();
+  const expiryOf = ({ x509 }: Certificate): number => x509.validToDate.getTime();
   const chains = [...new Set(own)].filter((one) => one !== undefined);
   return [
-    ...chains.map(({ file, certificates }) => ({ file, expiresMs: Math.min(...certificates.map(endOf)) })),
-    ...(cas === undefined ? [] : [{ file: cas.file, expiresMs: Math.max(...cas.certificates.map(endOf)) }]),
+    ...chains.map(({ file, certificates }) => ({ file, expiresMs: Math.min(...certificates.map(expiryOf)) })),
+    ...(cas === undefined ? [] : [{ file: cas.file, expiresMs: Math.max(...cas.certificates.map(expiryOf)) }]),
   ];
 }

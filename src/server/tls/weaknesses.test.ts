@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadConfig } from "../config/server-config.ts";
-import { weaknessesOf } from "./weaknesses.ts";
+import { securityWarnings } from "./weaknesses.ts";
 
-const weaknesses = (...flags: string[]) => weaknessesOf(loadConfig(flags, {}).config).join("\n");
+const weaknesses = (...flags: string[]) => securityWarnings(loadConfig(flags, {}).config).join("\n");
 
 test("an exposed peer port without peer authentication causes a warning", () => {
   const exposed = "--listen-peer-urls=http://10.0.0.1:2380,http://127.0.0.1:2380";

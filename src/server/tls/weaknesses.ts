@@ -5,16 +5,18 @@ import { isSecure, type ParsedUrl } from "../config/values.ts";
 type Settings = Pick<ServerConfig, "listenClientUrls" | "listenPeerUrls" | "security">;
 
 /** Returns a one-line warning with advice for each weakness. */
-export function weaknessesOf({ listenClientUrls, listenPeerUrls, security }: Settings): readonly string[] {
+export function securityWarnings({ listenClientUrls, listenPeerUrls, security }: Settings): readonly string[] {
   const { clients, peers, peerSecretFile, allowsInsecurePeers } = security;
-  const isProven = (endpoint: ParsedUrl): boolean =>
+  const isAuthenticated = (endpoint: ParsedUrl): boolean =>
     peerSecretFile !== undefined || (isSecure(endpoint) && peers.requiresCertificate);
-  const open = listenPeerUrls.filter((endpoint) => isExposed(endpoint) && !isProven(endpoint)).map(({ url }) => url);
+  const unauthenticated = listenPeerUrls
+    .filter((endpoint) => isExposed(endpoint) && !isAuthenticated(endpoint))
+    .map(({ url }) => url);
   const plain = listenClientUrls.filter((endpoint) => isExposed(endpoint) && !isSecure(endpoint)).map(({ url }) => url);
   return [
-    ...(open.length > 0
+    ...(unauthenticated.length > 0
       ? [
-          `anyone who can reach ${open.join(", ")} can read and change all data as a member of the cluster: set --peer-secret-file, or use https:// with --peer-trusted-ca-file`,
+          `anyone who can reach ${unauthenticated.join(", ")} can read and change all data as a member of the cluster: set --peer-secret-file, or use https:// with --peer-trusted-ca-file`,
         ]
       : []),
     ...(allowsInsecurePeers

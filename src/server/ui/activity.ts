@@ -4,10 +4,10 @@
 import { monotonicMs } from "../../db/adapters/index.ts";
 import type { Method } from "../../db/api/index.ts";
 import { COUNTED_CALLS } from "./counted-calls.ts";
-import type { LinkChange, RoleChange, Second } from "./status.ts";
+import type { ActivitySample, LinkChange, RoleChange } from "./status.ts";
 
 /** The retention period, slightly longer than the time window of the web UI. */
-const KEPT_MS = 310_000;
+const RETENTION_MS = 310_000;
 const ROLE_CHANGES_MAX = 1000;
 /** Four buckets for each doubling, from 1/16 ms to over an hour: the error is at most 19 %. */
 const BUCKETS = 104;
@@ -24,7 +24,7 @@ export class Activity {
   readonly #counts = { reads: 0, writes: 0 };
   readonly #latencies = new Uint32Array(BUCKETS);
   readonly #syncs = { count: 0, ms: 0 };
-  #seconds: Second[] = [];
+  #seconds: ActivitySample[] = [];
   #roleChanges: RoleChange[] = [];
   #links: LinkChange[] = [];
   readonly #connected = new Set<string>();
@@ -67,8 +67,8 @@ export class Activity {
     });
     Object.assign(this.#counts, { reads: 0, writes: 0 });
     Object.assign(this.#syncs, { count: 0, ms: 0 });
-    this.#noteLinks(connected, at);
-    this.#forget(at - KEPT_MS);
+    this.#recordLinkChanges(connected, at);
+    this.#discardBefore(at - RETENTION_MS);
   }
 
   /** Whether another member responded at the end of the last second. */
@@ -77,7 +77,7 @@ export class Activity {
   }
 
   /** Returns the samples of the last `count` seconds. */
-  seconds(count: number): readonly Second[] {
+  seconds(count: number): readonly ActivitySample[] {
     return count <= 0 ? [] : this.#seconds.slice(-count);
   }
 
@@ -89,7 +89,7 @@ export class Activity {
     return this.#links;
   }
 
-  #takeLatencies(): Second["latencies"] {
+  #takeLatencies(): ActivitySample["latencies"] {
     const found: (readonly [number, number])[] = [];
     for (const [bucket, count] of this.#latencies.entries()) {
       if (count > 0) found.push([Number((2 ** ((bucket + 1) / 4) / 16).toPrecision(3)), count]);
@@ -98,7 +98,7 @@ export class Activity {
     return found;
   }
 
-  #noteLinks(connected: readonly string[], at: number): void {
+  #recordLinkChanges(connected: readonly string[], at: number): void {
     for (const member of new Set([...this.#connected, ...connected])) {
       const isConnected = connected.includes(member);
       if (isConnected === this.#connected.has(member)) continue;
@@ -109,7 +109,7 @@ export class Activity {
   }
 
   /** Keeps the last role change before the retained period, which gives the state at its beginning. */
-  #forget(before: number): void {
+  #discardBefore(before: number): void {
     const kept = this.#seconds.findIndex(({ at }) => at >= before);
     if (kept > 0) this.#seconds = this.#seconds.slice(kept);
     const begin = this.#roleChanges.findLastIndex(({ at }) => at <= before);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finish } from "../../base/index.ts";
+import { runAllSteps } from "../../base/index.ts";
 import { traceOf } from "./cluster-trace.ts";
 import type { MemberRecording, Note } from "./recorder.ts";
 
@@ -26,7 +26,7 @@ function events(
     { id: "b", name: "m2", recording: ofB, offset: 50_000, isOlder },
   ];
   const log = { entryAt: () => undefined, keysUpTo: 0 };
-  const text = finish(traceOf(members, { now: 100_000, date: 0, version: "1", log }));
+  const text = runAllSteps(traceOf(members, { now: 100_000, date: 0, version: "1", log }));
   return text
     .trim()
     .split("\n")

@@ -5,7 +5,7 @@ import type { Steps } from "../../base/index.ts";
 import { RPC_CODES } from "../../protocol/etcd/index.ts";
 import { type DecodedNote, decodeNote, type MessageNote } from "./decode-note.ts";
 import type { MemberRecording } from "./recorder.ts";
-import { FollowedLog, type KnownLog } from "./trace-log.ts";
+import { type LocalLog, LogTracker } from "./trace-log.ts";
 
 /** The length of the trace; less if no member has run that long. */
 const TRACE_MS = 30_000;
@@ -17,9 +17,9 @@ const TRAVEL_MS_MAX = 5000;
  * The number of recorded notes (recorder.ts) or output lines to process between yields: less than a millisecond of
  * work.
  */
-const STEP = 100;
+const ITEMS_PER_STEP = 100;
 
-export interface Recorded {
+export interface RecordedMember {
   /** In hexadecimal. */
   readonly id: string;
   readonly name: string;
@@ -37,30 +37,32 @@ export interface TraceOptions {
   /** The same moment, in ms since 1970. */
   readonly date: number;
   readonly version: string;
-  readonly log: KnownLog;
+  readonly log: LocalLog;
 }
 
 type Event = { readonly type: string; readonly at: number } & Readonly<Record<string, unknown>>;
 
 /** The trace as lines of JSON. */
-export function* traceOf(members: readonly Recorded[], options: TraceOptions): Steps<string> {
+export function* traceOf(members: readonly RecordedMember[], options: TraceOptions): Steps<string> {
   const { now, date, version, log } = options;
-  const births = members.flatMap(({ recording, offset }) => (recording === undefined ? [] : recording.begin + offset));
-  const begin = Math.max(now - TRACE_MS, Math.min(now, ...births));
-  const placed: PlacedMember[] = [];
+  const startTimes = members.flatMap(({ recording, offset }) =>
+    recording === undefined ? [] : recording.begin + offset,
+  );
+  const begin = Math.max(now - TRACE_MS, Math.min(now, ...startTimes));
+  const timelines: MemberTimeline[] = [];
   for (const { recording, offset, ...member } of members) {
-    const bornAt = recording === undefined ? Number.POSITIVE_INFINITY : recording.begin + offset - begin;
+    const recordingStart = recording === undefined ? Number.POSITIVE_INFINITY : recording.begin + offset - begin;
     const { name } = member;
     const notes = (recording?.notes ?? [])
       .map(decodeNote)
       .map((note) => ({ name, note, at: note.recordedAt + offset - begin }));
-    placed.push({ ...member, notes, bornAt });
+    timelines.push({ ...member, notes, recordingStart });
     yield;
   }
   const events: Event[] = [];
-  for (const member of placed) yield* addStates(events, member, { members: placed, log });
-  yield* addMessages(events, placed);
-  const clients = yield* addCalls(events, placed);
+  for (const member of timelines) yield* addStates(events, member, { members: timelines, log });
+  yield* addMessages(events, timelines);
+  const clients = yield* addCalls(events, timelines);
   const run = {
     type: "run",
     at: 0,
@@ -76,8 +78,8 @@ export function* traceOf(members: readonly Recorded[], options: TraceOptions): S
   };
   let text = lineOf(run);
   const inOrder = events.filter(({ at }) => at <= now - begin).sort((a, b) => a.at - b.at);
-  for (const [place, event] of inOrder.entries()) {
-    if (place % STEP === 0) yield;
+  for (const [index, event] of inOrder.entries()) {
+    if (index % ITEMS_PER_STEP === 0) yield;
     text += lineOf(event);
   }
   return text;
@@ -87,7 +89,7 @@ function lineOf(event: Event): string {
   return `${JSON.stringify({ ...event, at: Math.round(event.at * 1000) / 1000 })}\n`;
 }
 
-interface PlacedNote {
+interface TimedNote {
   /** The member that recorded it. */
   readonly name: string;
   readonly note: DecodedNote;
@@ -95,22 +97,22 @@ interface PlacedNote {
   readonly at: number;
 }
 
-type PlacedMessage = PlacedNote & { readonly note: MessageNote };
+type TimedMessage = TimedNote & { readonly note: MessageNote };
 
-interface PlacedMember extends Pick<Recorded, "id" | "name" | "isOlder"> {
+interface MemberTimeline extends Pick<RecordedMember, "id" | "name" | "isOlder"> {
   /** In order of time. */
-  readonly notes: readonly PlacedNote[];
+  readonly notes: readonly TimedNote[];
   /** When the member last started, and so began recording. Infinite if there is no recording. */
-  readonly bornAt: number;
+  readonly recordingStart: number;
 }
 
-type Members = readonly PlacedMember[];
+type Members = readonly MemberTimeline[];
 
-function isMessage(placed: PlacedNote): placed is PlacedMessage {
-  return placed.note.type === "send" || placed.note.type === "deliver";
+function isMessage(entry: TimedNote): entry is TimedMessage {
+  return entry.note.type === "send" || entry.note.type === "deliver";
 }
 
-function nameIn(members: Members, id: string | undefined): string | undefined {
+function memberName(members: Members, id: string | undefined): string | undefined {
   return members.find((member) => member.id === id)?.name;
 }
 
@@ -120,27 +122,27 @@ function nameIn(members: Members, id: string | undefined): string | undefined {
  */
 function* addStates(
   events: Event[],
-  member: PlacedMember,
-  { members, log }: { readonly members: Members; readonly log: KnownLog },
+  member: MemberTimeline,
+  { members, log }: { readonly members: Members; readonly log: LocalLog },
 ): Steps<void> {
-  const { name, notes, bornAt } = member;
-  if (bornAt > 0) events.push(...seenByOthers(member, members));
-  const followed = new FollowedLog(log);
+  const { name, notes, recordingStart } = member;
+  if (recordingStart > 0) events.push(...eventsInferredFromPeers(member, members));
+  const logTracker = new LogTracker(log);
   const states = notes.filter(({ note }) => note.type === "state");
   const first = states.findLastIndex(({ at }) => at <= 0);
   let last: Readonly<Record<string, unknown>> = {};
-  for (const [place, { note, at }] of states.slice(Math.max(0, first)).entries()) {
-    if (place % STEP === 0) yield;
+  for (const [index, { note, at }] of states.slice(Math.max(0, first)).entries()) {
+    if (index % ITEMS_PER_STEP === 0) yield;
     if (note.type !== "state") continue;
     const { role, term, leader, commitIndex, lastApplied, lastIndex, lastTerm } = note;
-    const state = { role, term, leader: nameIn(members, leader) ?? null, commitIndex, lastApplied };
+    const state = { role, term, leader: memberName(members, leader) ?? null, commitIndex, lastApplied };
     const before = last;
     const changed = Object.fromEntries(Object.entries(state).filter(([field, value]) => before[field] !== value));
     last = state;
-    const changes = followed.advanceTo({ index: lastIndex, term: lastTerm });
+    const changes = logTracker.advanceTo({ index: lastIndex, term: lastTerm });
     events.push({
       type: "state",
-      at: Math.max(0, at, bornAt),
+      at: Math.max(0, at, recordingStart),
       replica: name,
       ...changed,
       ...(changes.length > 0 && { log: changes }),
@@ -148,13 +150,13 @@ function* addStates(
   }
 }
 
-function seenByOthers(member: PlacedMember, members: Members): readonly Event[] {
-  const { name, id, bornAt, isOlder } = member;
+function eventsInferredFromPeers(member: MemberTimeline, members: Members): readonly Event[] {
+  const { name, id, recordingStart, isOlder } = member;
   const events: Event[] = [];
   const seen = members
     .flatMap(
       ({ notes }) =>
-        notes.find(({ note, at }) => note.type === "state" && note.leader !== undefined && at < bornAt) ?? [],
+        notes.find(({ note, at }) => note.type === "state" && note.leader !== undefined && at < recordingStart) ?? [],
     )
     .at(0);
   const heardAt = lastHeard(member, members);
@@ -174,24 +176,25 @@ function seenByOthers(member: PlacedMember, members: Members): readonly Event[] 
     const detail = heardAt === undefined ? "not running" : "it stopped responding";
     events.push({ type: "kill", at: heardAt ?? 0, replica: name, detail });
   }
-  if (bornAt !== Number.POSITIVE_INFINITY) events.push({ type: "restart", at: bornAt, replica: name });
+  if (recordingStart !== Number.POSITIVE_INFINITY) events.push({ type: "restart", at: recordingStart, replica: name });
   return events;
 }
 
 /** Returns when any peer last received a message from the member before its recording began. */
-function lastHeard({ id, bornAt }: PlacedMember, members: Members): number | undefined {
+function lastHeard({ id, recordingStart }: MemberTimeline, members: Members): number | undefined {
   const times = members.flatMap(
     ({ notes }) =>
-      notes.findLast(({ note, at }) => note.type === "deliver" && note.peer === id && at > 0 && at < bornAt)?.at ?? [],
+      notes.findLast(({ note, at }) => note.type === "deliver" && note.peer === id && at > 0 && at < recordingStart)
+        ?.at ?? [],
   );
   return times.length === 0 ? undefined : Math.max(...times);
 }
 
 /** Pairs sends with deliveries. An unpaired message is left out, unless its receiver was down. */
 function* addMessages(events: Event[], members: Members): Steps<void> {
-  const sent = new Map<string, PlacedMessage[]>();
+  const sent = new Map<string, TimedMessage[]>();
   const names = new Map(members.map(({ id, name }) => [id, name]));
-  const identityOf = ({ name, note }: PlacedMessage): string => {
+  const pairingKeyOf = ({ name, note }: TimedMessage): string => {
     const { type, peer, message, term, key } = note;
     const other = names.get(peer);
     return type === "send"
@@ -199,55 +202,56 @@ function* addMessages(events: Event[], members: Members): Steps<void> {
       : `${other} ${name} ${message} ${term} ${key}`;
   };
   let id = 0;
-  const send = ({ note, name, at }: PlacedMessage) => {
+  const send = ({ note, name, at }: TimedMessage) => {
     const { peer, message, term, summary } = note;
     const to = names.get(peer);
     if (to === undefined) return undefined;
     const envelope = { id: ++id, from: name, to, message };
-    const isQuiet = message === "AppendEntries" && summary === "";
-    const rest = { ...(isQuiet && { heartbeat: true }), ...(summary !== "" && { summary }) };
+    const isHeartbeat = message === "AppendEntries" && summary === "";
+    const rest = { ...(isHeartbeat && { heartbeat: true }), ...(summary !== "" && { summary }) };
     events.push({ type: "send", at, ...envelope, term, ...rest });
     return envelope;
   };
-  const received: PlacedMessage[] = [];
+  const received: TimedMessage[] = [];
   for (const { notes } of members) {
-    for (const [place, one] of notes.entries()) {
-      if (place % STEP === 0) yield;
-      if (!isMessage(one)) continue;
-      if (one.note.type === "deliver") received.push(one);
-      if (one.note.type !== "send" || one.at < 0) continue;
-      const identity = identityOf(one);
-      const queue = sent.get(identity);
-      if (queue === undefined) sent.set(identity, [one]);
-      else queue.push(one);
+    for (const [index, entry] of notes.entries()) {
+      if (index % ITEMS_PER_STEP === 0) yield;
+      if (!isMessage(entry)) continue;
+      if (entry.note.type === "deliver") received.push(entry);
+      if (entry.note.type !== "send" || entry.at < 0) continue;
+      const pairingKey = pairingKeyOf(entry);
+      const queue = sent.get(pairingKey);
+      if (queue === undefined) sent.set(pairingKey, [entry]);
+      else queue.push(entry);
     }
   }
-  for (const [place, one] of received.sort((a, b) => a.at - b.at).entries()) {
-    if (place % STEP === 0) yield;
-    const queue = sent.get(identityOf(one));
-    const partner = queue?.[0];
-    if (partner === undefined || one.at - partner.at > TRAVEL_MS_MAX) continue;
+  for (const [index, delivery] of received.sort((a, b) => a.at - b.at).entries()) {
+    if (index % ITEMS_PER_STEP === 0) yield;
+    const queue = sent.get(pairingKeyOf(delivery));
+    const matchingSend = queue?.[0];
+    if (matchingSend === undefined || delivery.at - matchingSend.at > TRAVEL_MS_MAX) continue;
     queue?.shift();
-    const envelope = send(partner);
-    if (envelope !== undefined) events.push({ type: "deliver", at: Math.max(one.at, partner.at + 0.01), ...envelope });
+    const envelope = send(matchingSend);
+    if (envelope !== undefined)
+      events.push({ type: "deliver", at: Math.max(delivery.at, matchingSend.at + 0.01), ...envelope });
   }
   /** Each member's downtime: from the last message that a peer received from it until its restart. */
-  const absences = new Map(
+  const downtimes = new Map(
     members.flatMap((member) =>
-      member.isOlder === true || member.bornAt <= 0
+      member.isOlder === true || member.recordingStart <= 0
         ? []
-        : [[member.id, { from: lastHeard(member, members) ?? 0, to: member.bornAt }] as const],
+        : [[member.id, { from: lastHeard(member, members) ?? 0, to: member.recordingStart }] as const],
     ),
   );
   for (const lost of [...sent.values()].flat()) {
-    const absence = absences.get(lost.note.peer);
-    if (absence === undefined || lost.at <= absence.from || lost.at > absence.to) continue;
+    const downtime = downtimes.get(lost.note.peer);
+    if (downtime === undefined || lost.at <= downtime.from || lost.at > downtime.to) continue;
     const envelope = send(lost);
     if (envelope !== undefined) events.push({ type: "drop", at: lost.at + 0.01, ...envelope, reason: "dead" });
   }
 }
 
-const NAMES: Readonly<Record<string, string>> = {
+const OPERATION_NAMES: Readonly<Record<string, string>> = {
   Range: "get",
   RangeStream: "get",
   Put: "put",
@@ -269,14 +273,21 @@ function* addCalls(events: Event[], members: Members): Steps<readonly string[]> 
       note.type === "call" && at - note.durationMs >= 0 ? [{ note, at, from: at - note.durationMs }] : [],
     );
     const rows = Array.from({ length: CLIENTS_MAX }, (_, row) => `${name} client ${row + 1}`);
-    for (const [place, { note, at, from }] of calls.sort((a, b) => a.from - b.from).entries()) {
-      if (place % STEP === 0) yield;
+    for (const [index, { note, at, from }] of calls.sort((a, b) => a.from - b.from).entries()) {
+      if (index % ITEMS_PER_STEP === 0) yield;
       const client = rows.find((row) => (busyUntil.get(row) ?? 0) <= from);
       if (client === undefined) continue;
       busyUntil.set(client, at + 0.01);
       const { method, status } = note;
       operation++;
-      events.push({ type: "client-invoke", at: from, operation, client, name: NAMES[method] ?? method, key: "" });
+      events.push({
+        type: "client-invoke",
+        at: from,
+        operation,
+        client,
+        name: OPERATION_NAMES[method] ?? method,
+        key: "",
+      });
       const outcome = outcomeOf(status);
       events.push({ type: "client-return", at, operation, client, outcome, replica: name });
     }

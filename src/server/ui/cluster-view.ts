@@ -9,11 +9,11 @@ import type { ReplicatedMember } from "../../db/member/index.ts";
 import { idText } from "../../db/member/index.ts";
 import type { ReplicaView } from "../../db/replica/index.ts";
 import type { ServerConfig } from "../config/server-config.ts";
-import { ask, type PeerAccess } from "../peers/index.ts";
+import { type PeerAccess, requestPeer } from "../peers/index.ts";
 import { processHost } from "../process-host.ts";
 import type { Activity } from "./activity.ts";
-import { type Recorded, traceOf } from "./cluster-trace.ts";
-import { lastOf, mergeActivity, secondsMissing } from "./known-seconds.ts";
+import { type RecordedMember, traceOf } from "./cluster-trace.ts";
+import { lastSamples, mergeActivity, secondsMissing } from "./known-seconds.ts";
 import { EXPIRING_PATH, LeaseView } from "./lease-view.ts";
 import type { MemberRecording, Recorder } from "./recorder.ts";
 import type { ClusterStatus, ListedMember, MemberReport, Rights } from "./status.ts";
@@ -25,7 +25,7 @@ const RECORDING_PATH = "/recording";
 /** If the last report is recent, a request waits only this long for the next one. */
 const ANSWER_MS_MAX = 300;
 /** A member that hasn't responded for this long is shown as down. */
-const SILENT_MS = 900;
+const DOWN_AFTER_MS = 900;
 
 export interface ViewParts {
   readonly config: Pick<ServerConfig, "ui" | "jsonGateway">;
@@ -39,7 +39,7 @@ export interface ViewParts {
 }
 
 /** The cached report of another member. */
-interface Known {
+interface CachedReport {
   figures?: MemberReport;
   answeredAt?: number;
   polling?: { readonly since: number; readonly done: Promise<void> } | undefined;
@@ -51,8 +51,8 @@ interface Known {
 export class ClusterView {
   readonly #leases: LeaseView;
   readonly #parts: ViewParts;
-  readonly #run = randomUUID();
-  readonly #others = new Map<bigint, Known>();
+  readonly #runId = randomUUID();
+  readonly #reportCache = new Map<bigint, CachedReport>();
   /** The trace in progress. */
   #trace: Promise<string> | undefined;
 
@@ -92,7 +92,7 @@ export class ClusterView {
     if (standing === undefined) throw new Error("Activity.observe did not record a role");
     return {
       now: monotonicMs(),
-      run: this.#run,
+      run: this.#runId,
       standing,
       commitIndex: replica.commitIndex,
       appliedIndex: replica.appliedIndex,
@@ -140,9 +140,9 @@ export class ClusterView {
     const { member, replica, recorder, version } = this.#parts;
     const started = member.cluster.members().filter(({ name }) => name !== "");
     const recorded = await Promise.all(
-      started.map(async ({ id, name, peerUrls }): Promise<Recorded> => {
+      started.map(async ({ id, name, peerUrls }): Promise<RecordedMember> => {
         const askedAt = monotonicMs();
-        const recording = id === member.memberId ? recorder.recording() : await this.#recordingAt(peerUrls);
+        const recording = id === member.memberId ? recorder.recording() : await this.#fetchRecording(peerUrls);
         // Assumes that the response took half of the round trip.
         const offset = recording === undefined ? 0 : (askedAt + monotonicMs()) / 2 - recording.now;
         const { isUp, figures } = this.#statusOf(id, 0);
@@ -154,72 +154,74 @@ export class ClusterView {
     // An entry that isn't applied yet may follow one that turns authentication on.
     const keysUpTo = !member.auth.isEnabled && member.auth.users.length === 0 ? replica.appliedIndex : 0;
     const log = { entryAt: (index: number) => replica.entryAt(index), keysUpTo };
-    return processHost.scheduler.timeSliced(traceOf(inOrder, { now: monotonicMs(), date: Date.now(), version, log }));
+    return processHost.scheduler.runTimeSliced(
+      traceOf(inOrder, { now: monotonicMs(), date: Date.now(), version, log }),
+    );
   }
 
-  async #recordingAt(peerUrls: readonly string[]): Promise<MemberRecording | undefined> {
-    const text = await this.#askAt(peerUrls, RECORDING_PATH);
-    const answer = text === undefined ? undefined : parsed(text);
+  async #fetchRecording(peerUrls: readonly string[]): Promise<MemberRecording | undefined> {
+    const text = await this.#requestFromPeer(peerUrls, RECORDING_PATH);
+    const answer = text === undefined ? undefined : tryParseJson(text);
     return recordingSchema.safeParse(answer).success ? (answer as MemberRecording) : undefined;
   }
 
   #statusOf(id: bigint, seconds: number): Pick<ListedMember, "isUp" | "figures" | "ageMs"> {
-    const { figures, answeredAt, polling, hasFailed = false } = this.#known(id);
+    const { figures, answeredAt, polling, hasFailed = false } = this.#cacheEntry(id);
     const now = monotonicMs();
-    const isSilent = polling !== undefined && now - polling.since > SILENT_MS;
+    const isUnresponsive = polling !== undefined && now - polling.since > DOWN_AFTER_MS;
     // A member of an older release doesn't serve reports.
     if (figures === undefined) return { isUp: this.#parts.activity.isConnected(idText(id)) };
-    const shown = { ...figures, seconds: lastOf(figures.seconds, seconds) };
-    return { isUp: !hasFailed && !isSilent, figures: shown, ageMs: answeredAt && now - answeredAt };
+    const report = { ...figures, seconds: lastSamples(figures.seconds, seconds) };
+    return { isUp: !hasFailed && !isUnresponsive, figures: report, ageMs: answeredAt && now - answeredAt };
   }
 
-  #known(id: bigint): Known {
-    const known = this.#others.get(id) ?? {};
-    this.#others.set(id, known);
-    return known;
+  #cacheEntry(id: bigint): CachedReport {
+    const cached = this.#reportCache.get(id) ?? {};
+    this.#reportCache.set(id, cached);
+    return cached;
   }
 
   /** Polls a member, and waits a limited time for its report. At most one poll per member is in flight. */
   async #poll(id: bigint, peerUrls: readonly string[]): Promise<void> {
-    const known = this.#known(id);
+    const cached = this.#cacheEntry(id);
     const now = monotonicMs();
-    const isRecent = now - (known.settledAt ?? Number.NEGATIVE_INFINITY) < 2 * SILENT_MS;
-    known.polling ??= { since: now, done: this.#fetchReport(known, peerUrls) };
-    const { promise: late, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, isRecent ? ANSWER_MS_MAX : SILENT_MS + 1);
-    await Promise.race([late, known.polling.done]);
+    const isRecent = now - (cached.settledAt ?? Number.NEGATIVE_INFINITY) < 2 * DOWN_AFTER_MS;
+    cached.polling ??= { since: now, done: this.#fetchReport(cached, peerUrls) };
+    const { promise: timeout, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, isRecent ? ANSWER_MS_MAX : DOWN_AFTER_MS + 1);
+    await Promise.race([timeout, cached.polling.done]);
     clearTimeout(timer);
   }
 
-  async #fetchReport(known: Known, peerUrls: readonly string[]): Promise<void> {
-    const missing = secondsMissing(known.answeredAt && monotonicMs() - known.answeredAt);
-    const figures = await this.#reportAt(peerUrls, missing);
-    known.polling = undefined;
-    known.hasFailed = figures === undefined;
-    known.settledAt = monotonicMs();
-    if (figures === undefined) return;
-    known.figures = mergeActivity(figures, known.figures);
-    known.answeredAt = monotonicMs();
+  async #fetchReport(cached: CachedReport, peerUrls: readonly string[]): Promise<void> {
+    const missing = secondsMissing(cached.answeredAt && monotonicMs() - cached.answeredAt);
+    const report = await this.#requestReport(peerUrls, missing);
+    cached.polling = undefined;
+    cached.hasFailed = report === undefined;
+    cached.settledAt = monotonicMs();
+    if (report === undefined) return;
+    cached.figures = mergeActivity(report, cached.figures);
+    cached.answeredAt = monotonicMs();
   }
 
-  async #reportAt(peerUrls: readonly string[], seconds: number): Promise<MemberReport | undefined> {
-    const text = await this.#askAt(peerUrls, `${REPORT_PATH}?seconds=${seconds}`);
-    const answer = text === undefined ? undefined : parsed(text);
+  async #requestReport(peerUrls: readonly string[], seconds: number): Promise<MemberReport | undefined> {
+    const text = await this.#requestFromPeer(peerUrls, `${REPORT_PATH}?seconds=${seconds}`);
+    const answer = text === undefined ? undefined : tryParseJson(text);
     return reportSchema.safeParse(answer).success ? (answer as MemberReport) : undefined;
   }
 
   async #askLeader(path: string): Promise<unknown> {
     const { member } = this.#parts;
     const leader = member.cluster.members().find(({ id }) => id === member.leader);
-    const text = await this.#askAt(leader?.peerUrls ?? [], path);
-    return text === undefined ? undefined : parsed(text);
+    const text = await this.#requestFromPeer(leader?.peerUrls ?? [], path);
+    return text === undefined ? undefined : tryParseJson(text);
   }
 
   /** Tries a member's peer URLs in order, and returns the first response. */
-  async #askAt(peerUrls: readonly string[], path: string): Promise<string | undefined> {
+  async #requestFromPeer(peerUrls: readonly string[], path: string): Promise<string | undefined> {
     for (const url of peerUrls) {
       const address = peerAddressOf(url);
-      const text = address && (await ask(address, path, this.#parts.access));
+      const text = address && (await requestPeer(address, path, this.#parts.access));
       if (text !== undefined) return text;
     }
     return undefined;
@@ -248,7 +250,7 @@ const recordingSchema = z.object({
 });
 
 /** Parses JSON, and returns undefined if the text is invalid. */
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { lastOf, mergeActivity, secondsMissing } from "./known-seconds.ts";
+import { lastSamples, mergeActivity, secondsMissing } from "./known-seconds.ts";
 import type { MemberReport } from "./status.ts";
 
 function figures(run: string, from: number, to: number): MemberReport {
@@ -23,10 +23,10 @@ test("the activity cache merges a partial report with the earlier samples", () =
     Array.from({ length: 102 }, (_, place) => place + 1),
   );
   assert.deepEqual(
-    lastOf(known.seconds, 2).map(({ writes }) => writes),
+    lastSamples(known.seconds, 2).map(({ writes }) => writes),
     [101, 102],
   );
-  assert.deepEqual(lastOf(known.seconds, 0), []);
+  assert.deepEqual(lastSamples(known.seconds, 0), []);
 });
 
 test("the activity cache is bounded, and is cleared when the member restarts", () => {

@@ -1,6 +1,6 @@
 // Caches another member's per-second activity samples. A newly opened web UI needs the whole history, and afterwards
 // only the newest samples. So this member caches the history, and requests only the missing samples.
-import type { MemberReport, Second } from "./status.ts";
+import type { ActivitySample, MemberReport } from "./status.ts";
 
 /** The cache size, slightly more than the number of samples that a member keeps. */
 const SECONDS_MAX = 320;
@@ -14,13 +14,13 @@ export function secondsMissing(ageMs: number | undefined): number {
  * Merges the samples of an earlier report into a new report. They are dropped if the member has restarted, because its
  * clock was reset.
  */
-export function mergeActivity(figures: MemberReport, earlier: MemberReport | undefined): MemberReport {
-  if (earlier?.run !== figures.run) return figures;
-  const begin = figures.seconds[0]?.at ?? Number.POSITIVE_INFINITY;
-  const seconds = [...earlier.seconds.filter(({ at }) => at < begin), ...figures.seconds];
-  return { ...figures, seconds: lastOf(seconds, SECONDS_MAX) };
+export function mergeActivity(report: MemberReport, earlier: MemberReport | undefined): MemberReport {
+  if (earlier?.run !== report.run) return report;
+  const begin = report.seconds[0]?.at ?? Number.POSITIVE_INFINITY;
+  const seconds = [...earlier.seconds.filter(({ at }) => at < begin), ...report.seconds];
+  return { ...report, seconds: lastSamples(seconds, SECONDS_MAX) };
 }
 
-export function lastOf(seconds: readonly Second[], count: number): readonly Second[] {
+export function lastSamples(seconds: readonly ActivitySample[], count: number): readonly ActivitySample[] {
   return count <= 0 ? [] : seconds.slice(-count);
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finish, type Steps } from "../../base/index.ts";
+import { runAllSteps, type Steps } from "../../base/index.ts";
 import { MemoryEngine, Store } from "../../db/mvcc/index.ts";
 import { describeLease, LEASES_LISTED_MAX, LOCKS_LISTED_MAX, rankLeases, surveyLocks } from "./lease-survey.ts";
 
@@ -14,7 +14,7 @@ function enter(store: Store, name: string, ...leases: readonly bigint[]): void {
 }
 
 function locksIn(store: Store, mayRead: Parameters<typeof surveyLocks>[1] = () => true): readonly string[] {
-  return finish(surveyLocks(store, mayRead)).listed.map(
+  return runAllSteps(surveyLocks(store, mayRead)).listed.map(
     ({ name, holder, blockedBy, waiting }) => `${name.bytes}: ${holder?.lease ?? blockedBy?.bytes} +${waiting}`,
   );
 }
@@ -72,7 +72,7 @@ test("the lease survey counts all locks, and lists those with the longest queues
   const store = new Store(new MemoryEngine());
   for (let id = 1n; id <= 200n; id++) enter(store, `lock-${id}`, id);
   enter(store, "wanted", 1n, 2n);
-  const { count, listed } = finish(surveyLocks(store, () => true));
+  const { count, listed } = runAllSteps(surveyLocks(store, () => true));
   assert.deepEqual([count, listed.length, listed.at(-1)?.name.bytes], [201, LOCKS_LISTED_MAX, "wanted"]);
 });
 
@@ -80,9 +80,12 @@ test("the lease survey neither lists nor counts locks and leases that the user m
   const store = new Store(new MemoryEngine());
   enter(store, "mine", 1n);
   enter(store, "theirs", 2n);
-  const found = finish(surveyLocks(store, (what) => "keys" in what && what.keys.from === "mine/"));
+  const found = runAllSteps(surveyLocks(store, (what) => "keys" in what && what.keys.from === "mine/"));
   assert.deepEqual([found.count, found.listed.map(({ name }) => name.bytes)], [1, ["mine"]]);
-  assert.deepEqual(finish(rankLeases(store, { isShown: (id) => id === 1n, rankOf: Number })), { count: 1, ids: [1n] });
+  assert.deepEqual(runAllSteps(rankLeases(store, { isShown: (id) => id === 1n, rankOf: Number })), {
+    count: 1,
+    ids: [1n],
+  });
 });
 
 test("the lease survey truncates a long key, and marks it as truncated", () => {

@@ -8,7 +8,7 @@ import {
   type StoredKeyValue,
   type StoreReader,
 } from "../../db/mvcc/index.ts";
-import type { Contest, Excerpt, ListedLease } from "./status.ts";
+import type { Excerpt, ListedLease, LockOrElection } from "./status.ts";
 
 export const LOCKS_LISTED_MAX = 50;
 export const LEASES_LISTED_MAX = 30;
@@ -34,16 +34,16 @@ interface Queue {
 export function* surveyLocks(
   store: StoreReader,
   mayRead: MayRead,
-): Steps<{ readonly count: number; readonly listed: readonly Contest[] }> {
-  const longest = new Shortlist<Queue>(
+): Steps<{ readonly count: number; readonly listed: readonly LockOrElection[] }> {
+  const longest = new TopItems<Queue>(
     LOCKS_LISTED_MAX,
     (a, b) => b.keys.length - a.keys.length || (a.prefix < b.prefix ? -1 : 1),
   );
   yield* visitQueues(store, (queue) => {
-    if (mayRead({ keys: { from: queue.prefix, to: endOf(queue.prefix) } })) longest.offer(queue);
+    if (mayRead({ keys: { from: queue.prefix, to: prefixRangeEnd(queue.prefix) } })) longest.offer(queue);
   });
   const queues = longest.take().sort((a, b) => (a.prefix < b.prefix ? -1 : 1));
-  const listed: Contest[] = [];
+  const listed: LockOrElection[] = [];
   for (const queue of queues) listed.push(...(yield* describeLockQueue(store, queue)));
   return { count: longest.offered - (queues.length - listed.length), listed };
 }
@@ -53,7 +53,7 @@ export function* rankLeases(
   store: StoreReader,
   { isShown, rankOf }: { readonly isShown: (id: LeaseId) => boolean; readonly rankOf: (id: LeaseId) => number },
 ): Steps<{ readonly count: number; readonly ids: readonly LeaseId[] }> {
-  const lowest = new Shortlist<{ id: LeaseId; rank: number }>(LEASES_LISTED_MAX, (a, b) => a.rank - b.rank);
+  const lowest = new TopItems<{ id: LeaseId; rank: number }>(LEASES_LISTED_MAX, (a, b) => a.rank - b.rank);
   let visited = 0;
   for (const id of store.leaseIds()) {
     if (isShown(id)) lowest.offer({ id, rank: rankOf(id) });
@@ -101,10 +101,10 @@ function prefixOfContender(key: string, lease: LeaseId): string | undefined {
  * exception: etcd's lock clients and the Lock service also wait for unrelated older keys under the prefix. Their keys
  * have empty values, whereas Keelson's client stores the holder's name.
  */
-function* describeLockQueue(store: StoreReader, queue: Queue): Steps<readonly Contest[]> {
+function* describeLockQueue(store: StoreReader, queue: Queue): Steps<readonly LockOrElection[]> {
   yield;
   const { prefix, keys } = queue;
-  const range = { key: Buffer.from(prefix, "latin1"), rangeEnd: Buffer.from(endOf(prefix), "latin1") };
+  const range = { key: Buffer.from(prefix, "latin1"), rangeEnd: Buffer.from(prefixRangeEnd(prefix), "latin1") };
   const found = yield* store.ranging({ ...range, sortTarget: "create", sortOrder: "ascend", limit: 1 });
   const [oldest] = isRefused(found) ? [] : found.kvs;
   if (oldest === undefined) return [];
@@ -133,7 +133,7 @@ function* oldestContender(store: StoreReader, { prefix, keys }: Queue): Steps<St
 }
 
 /** The end of the range of a prefix that ends with a slash. */
-function endOf(prefix: string): string {
+function prefixRangeEnd(prefix: string): string {
   return `${prefix.slice(0, -1)}0`;
 }
 
@@ -142,7 +142,7 @@ function excerptOf(bytes: string): Excerpt {
 }
 
 /** Selects the top `sizeMax` items from a stream of any length. */
-class Shortlist<Item extends object> {
+class TopItems<Item extends object> {
   offered = 0;
   readonly #sizeMax: number;
   readonly #compare: (a: Item, b: Item) => number;

@@ -39,28 +39,28 @@ export class LeaseView {
   }
 
   /**
-   * Returns the overview for a user. `timed` lists additional leases whose TTL to include; as with LeaseTimeToLive, any
-   * user may request these. Rejects with RpcError.
+   * Returns the overview for a user. `extraLeaseIds` lists additional leases whose TTL to include; as with
+   * LeaseTimeToLive, any user may request these. Rejects with RpcError.
    */
-  async overview(principal: Principal | undefined, timed: readonly LeaseId[]): Promise<LeaseOverview> {
+  async overview(principal: Principal | undefined, extraLeaseIds: readonly LeaseId[]): Promise<LeaseOverview> {
     const { member } = this.#parts;
-    const isCurrent = member.leader !== 0n && (await inTime(member.linearize().then(() => true))) === true;
-    const users = versionOf(member.auth);
+    const isCurrent = member.leader !== 0n && (await withLeaderTimeout(member.linearize().then(() => true))) === true;
+    const authVersion = authVersionOf(member.auth);
     const { store } = member.watchable;
-    const user = JSON.stringify([principal, users, isCurrent]);
+    const surveyKey = JSON.stringify([principal, authVersion, isCurrent]);
     const shared =
-      this.#surveys.get(user) ?? this.#survey(principal, isCurrent).finally(() => this.#surveys.delete(user));
-    this.#surveys.set(user, shared);
+      this.#surveys.get(surveyKey) ?? this.#survey(principal, isCurrent).finally(() => this.#surveys.delete(surveyKey));
+    this.#surveys.set(surveyKey, shared);
     const survey = await shared;
     const listed = [
       ...survey.leases.map(({ id }) => id),
       ...survey.contests.flatMap(({ holder }) => holder?.lease ?? []),
     ];
-    const times = isCurrent ? await this.#timesOf(new Set([...listed.flatMap(leaseIdOf), ...timed])) : {};
+    const times = isCurrent ? await this.#fetchTtls(new Set([...listed.flatMap(parseLeaseId), ...extraLeaseIds])) : {};
     const refusal = member.auth.refusalOf(principal, []);
     if (refusal !== undefined) throw authError(refusal);
     // The survey spans many event loop iterations, so its permission checks may be stale by now.
-    if (store.phase === "replaced" || versionOf(member.auth) !== users)
+    if (store.phase === "replaced" || authVersionOf(member.auth) !== authVersion)
       throw new RpcError("unavailable", "the users or the store changed while the leases were being read; retry");
     return { ...survey, times };
   }
@@ -79,7 +79,7 @@ export class LeaseView {
       isShown: this.#visibilityFor(principal).isShown,
       rankOf: (id: LeaseId) => expiries.expiryOf(id) ?? 0,
     };
-    const { ids } = await processHost.scheduler.timeSliced(rankLeases(member.watchable.store, ranking));
+    const { ids } = await processHost.scheduler.runTimeSliced(rankLeases(member.watchable.store, ranking));
     return ids.map((id) => id.toString(16));
   }
 
@@ -88,15 +88,15 @@ export class LeaseView {
     const { mayRead, isShown, isRestricted } = this.#visibilityFor(principal);
     const user = isRestricted && typeof principal === "object" ? principal.name : undefined;
     const expiring = isCurrent ? await this.#expiringAtLeader(user) : undefined;
-    const contests = await processHost.scheduler.timeSliced(surveyLocks(store, mayRead));
+    const locks = await processHost.scheduler.runTimeSliced(surveyLocks(store, mayRead));
     const rankOf = (id: LeaseId): number => store.lease(id)?.ttlSeconds ?? 0;
-    const shortest = await processHost.scheduler.timeSliced(rankLeases(store, { isShown, rankOf }));
+    const shortest = await processHost.scheduler.runTimeSliced(rankLeases(store, { isShown, rankOf }));
     const ids = (expiring ?? shortest.ids).filter((id) => store.lease(id) !== undefined && isShown(id));
     return {
       isCurrent,
       isRestricted,
-      contestCount: contests.count,
-      contests: contests.listed,
+      contestCount: locks.count,
+      contests: locks.listed,
       leaseCount: shortest.count,
       leases: ids.map((id) => describeLease(store, id)),
       order: expiring === undefined ? "ttl" : "expiry",
@@ -120,26 +120,26 @@ export class LeaseView {
     const { member, askLeader } = this.#parts;
     const path = user === undefined ? EXPIRING_PATH : `${EXPIRING_PATH}?${new URLSearchParams({ user })}`;
     const answer = await (member.leader === member.memberId ? this.expiring(user) : askLeader(path));
-    return expiringSchema.safeParse(answer).data?.flatMap(leaseIdOf);
+    return expiringSchema.safeParse(answer).data?.flatMap(parseLeaseId);
   }
 
-  async #timesOf(ids: ReadonlySet<LeaseId>): Promise<LeaseOverview["times"]> {
+  async #fetchTtls(ids: ReadonlySet<LeaseId>): Promise<LeaseOverview["times"]> {
     const { leases } = this.#parts.member;
-    const times = await inTime(Promise.all([...ids].map((id) => leases.timeToLive(id))));
+    const times = await withLeaderTimeout(Promise.all([...ids].map((id) => leases.timeToLive(id))));
     const known = (times ?? []).filter((time) => time !== undefined);
     return Object.fromEntries(known.map(({ id, ...time }) => [id.toString(16), time]));
   }
 }
 
 /** Identifies the auth state. The revision is not sufficient, because enabling authentication does not change it. */
-function versionOf({ revision, isEnabled }: Member["auth"]): string {
+function authVersionOf({ revision, isEnabled }: Member["auth"]): string {
   return `${revision} ${isEnabled}`;
 }
 
 const expiringSchema = z.array(z.string()).max(LEASES_LISTED_MAX);
 
 /** Parses a hexadecimal lease ID, which may be negative. Returns an empty list if the text is invalid. */
-export function leaseIdOf(text: string): readonly LeaseId[] {
+export function parseLeaseId(text: string): readonly LeaseId[] {
   const [, sign, digits] = /^(-?)([0-9a-f]{1,16})$/.exec(text) ?? [];
   if (digits === undefined) return [];
   const id = sign === "" ? BigInt(`0x${digits}`) : -BigInt(`0x${digits}`);
@@ -147,11 +147,11 @@ export function leaseIdOf(text: string): readonly LeaseId[] {
 }
 
 /** The result of a request to the leader, or undefined if it fails or takes too long. */
-async function inTime<Result>(request: Promise<Result>): Promise<Result | undefined> {
-  const late = Promise.withResolvers<undefined>();
-  const timer = setTimeout(late.resolve, LEADER_MS_MAX, undefined);
+async function withLeaderTimeout<Result>(request: Promise<Result>): Promise<Result | undefined> {
+  const timeout = Promise.withResolvers<undefined>();
+  const timer = setTimeout(timeout.resolve, LEADER_MS_MAX, undefined);
   try {
-    return await Promise.race([request, late.promise]);
+    return await Promise.race([request, timeout.promise]);
   } catch (error) {
     if (error instanceof RpcError) return undefined;
     throw error;

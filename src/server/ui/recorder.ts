@@ -72,12 +72,12 @@ export class Recorder {
   readonly #begin = monotonicMs();
   #older: Note[] = [];
   #newer: Note[] = [];
-  #turnedAt = monotonicMs();
+  #rotatedAt = monotonicMs();
   #last: (Pick<RecordedReplica, "role" | "term" | "leader" | "commitIndex" | "lastIndex"> & { at: number }) | undefined;
   /** Counts the index changes in the current second. */
   readonly #changes = { since: 0, count: 0 };
   /** The state before the oldest note: a cluster without writes doesn't change for hours. */
-  #before: Note | undefined;
+  #baseState: Note | undefined;
   /**
    * The sampling state for the current second on the leader's clock. An append is recorded if the `mask` bits of its
    * send timestamp are all zero.
@@ -101,11 +101,11 @@ export class Recorder {
   }
 
   sent(messages: readonly PeerMessage[]): void {
-    for (const message of messages) this.#note("send", message.to, message);
+    for (const message of messages) this.#recordMessage("send", message.to, message);
   }
 
   received(message: PeerMessage): void {
-    this.#note("deliver", message.from, message);
+    this.#recordMessage("deliver", message.from, message);
   }
 
   /** Records a completed client call. */
@@ -121,23 +121,23 @@ export class Recorder {
   /** The last 30 s, and the state before them. */
   recording(): MemberRecording {
     const now = monotonicMs();
-    const notes = [...(this.#before === undefined ? [] : [this.#before]), ...this.#older, ...this.#newer];
+    const notes = [...(this.#baseState === undefined ? [] : [this.#baseState]), ...this.#older, ...this.#newer];
     const isOld = ([, at]: Note): boolean => at < now - GENERATION_MS;
     const before = notes.findLast((note) => isState(note) && isOld(note));
     return { now, begin: this.#begin, notes: notes.filter((note) => note === before || !isOld(note)) };
   }
 
-  #note(type: "send" | "deliver", peer: string, message: PeerMessage): void {
+  #recordMessage(type: "send" | "deliver", peer: string, message: PeerMessage): void {
     switch (message.type) {
       case "AppendEntries": {
-        if (!this.#keepsAppend(message.sentAt)) return;
+        if (!this.#sampleAppend(message.sentAt)) return;
         const { entries, prevLogIndex, sentAt, leaderCommit } = message;
         const text =
           entries.length === 0 ? "" : `${prevLogIndex + 1} to ${prevLogIndex + entries.length}, commit ${leaderCommit}`;
         return this.#add([type, monotonicMs(), peer, message.type, message.term, `${sentAt} ${prevLogIndex}`, text]);
       }
       case "AppendEntriesResponse": {
-        if (!this.#keepsAppend(message.sentAt)) return;
+        if (!this.#sampleAppend(message.sentAt)) return;
         const { success, matchIndex, sentAt } = message;
         const text = success ? `has ${matchIndex}` : `rejects ${matchIndex}`;
         return this.#add([type, monotonicMs(), peer, message.type, message.term, `${sentAt} ${matchIndex}`, text]);
@@ -171,11 +171,11 @@ export class Recorder {
     }
   }
 
-  #keepsAppend(sentAt: number): boolean {
+  #sampleAppend(sentAt: number): boolean {
     const appends = this.#appends;
-    const passed = Math.abs(sentAt - appends.since); // another leader has another clock
-    if (passed >= 1000) {
-      const perSecond = (appends.count * 1000) / passed;
+    const elapsedMs = Math.abs(sentAt - appends.since); // another leader has another clock
+    if (elapsedMs >= 1000) {
+      const perSecond = (appends.count * 1000) / elapsedMs;
       const mask = perSecond <= APPENDS_PER_SECOND ? 0 : 2 ** Math.ceil(Math.log2(perSecond / APPENDS_PER_SECOND)) - 1;
       Object.assign(appends, { since: sentAt, count: 0, kept: 0, mask });
     }
@@ -189,11 +189,11 @@ export class Recorder {
 
   #add(note: Note): void {
     const [, at] = note;
-    if (at - this.#turnedAt > GENERATION_MS || this.#newer.length >= NOTES_MAX) {
-      this.#before = this.#older.findLast(isState) ?? this.#before;
+    if (at - this.#rotatedAt > GENERATION_MS || this.#newer.length >= NOTES_MAX) {
+      this.#baseState = this.#older.findLast(isState) ?? this.#baseState;
       this.#older = this.#newer;
       this.#newer = [];
-      this.#turnedAt = at;
+      this.#rotatedAt = at;
     }
     this.#newer.push(note);
   }

@@ -4,13 +4,13 @@ import { type AccessEvent, type HttpRequest, type HttpResponse, routeEvent } fro
 import type { Principal } from "../../db/auth/index.ts";
 import { type RpcCode, RpcError } from "../../protocol/etcd/index.ts";
 import type { ClusterView } from "./cluster-view.ts";
-import { leaseIdOf } from "./lease-view.ts";
+import { parseLeaseId } from "./lease-view.ts";
 import { servePage } from "./pages.ts";
 
 /** The largest `seconds` parameter, which exceeds the history that a member keeps. */
 const SECONDS_MAX = 600;
 /** The maximum number of lease TTLs that one request may ask for. */
-const TIMED_MAX = 300;
+const REQUESTED_TTLS_MAX = 300;
 
 const LEASES_PATH = "/ui/leases";
 const RIGHTS_PATH = "/ui/rights";
@@ -45,13 +45,13 @@ export async function serveUi(
     principal = await options.requireUser(request);
     if (url.pathname === TRACE_PATH)
       send(response, { status: 200, type: "application/jsonl", text: await view.trace() });
-    else if (url.pathname === RIGHTS_PATH) json(response, 200, view.rightsOf(principal));
-    else if (url.pathname === LEASES_PATH) json(response, 200, await leasesFor(principal, view, url));
-    else json(response, 200, await view.clusterStatus(secondsIn(url)));
+    else if (url.pathname === RIGHTS_PATH) sendJson(response, 200, view.rightsOf(principal));
+    else if (url.pathname === LEASES_PATH) sendJson(response, 200, await leasesFor(principal, view, url));
+    else sendJson(response, 200, await view.clusterStatus(requestedSeconds(url)));
   } catch (error) {
     failure = error;
     if (!(error instanceof RpcError)) throw error;
-    json(response, STATUS_BY_CODE[error.code] ?? 401, { error: error.message });
+    sendJson(response, STATUS_BY_CODE[error.code] ?? 401, { error: error.message });
   } finally {
     if (url.pathname === LEASES_PATH)
       accessed?.(routeEvent(LEASES_PATH, request, { principal, ms: performance.now() - startedAt, error: failure }));
@@ -60,20 +60,20 @@ export async function serveUi(
 
 function leasesFor(principal: Principal | undefined, { leases }: ClusterView, { searchParams }: URL): Promise<object> {
   if (leases === undefined) throw new RpcError("not-found", "this member runs with --enable-grpc-gateway=false");
-  const asked = searchParams.getAll("time");
-  const timed = asked.flatMap(leaseIdOf);
-  if (timed.length < asked.length || timed.length > TIMED_MAX)
-    throw new RpcError("out-of-range", `"time" takes a hexadecimal lease id, at most ${TIMED_MAX} times`);
-  return leases.overview(principal, timed);
+  const requested = searchParams.getAll("time");
+  const leaseIds = requested.flatMap(parseLeaseId);
+  if (leaseIds.length < requested.length || leaseIds.length > REQUESTED_TTLS_MAX)
+    throw new RpcError("out-of-range", `"time" takes a hexadecimal lease id, at most ${REQUESTED_TTLS_MAX} times`);
+  return leases.overview(principal, leaseIds);
 }
 
 /** The number of seconds that a request asks for. */
-function secondsIn({ searchParams }: URL): number {
-  const asked = Number(searchParams.get("seconds") ?? 0);
-  return Number.isSafeInteger(asked) ? Math.min(SECONDS_MAX, Math.max(0, asked)) : 0;
+function requestedSeconds({ searchParams }: URL): number {
+  const requested = Number(searchParams.get("seconds") ?? 0);
+  return Number.isSafeInteger(requested) ? Math.min(SECONDS_MAX, Math.max(0, requested)) : 0;
 }
 
-function json(response: HttpResponse, status: number, body: object): void {
+function sendJson(response: HttpResponse, status: number, body: object): void {
   send(response, { status, type: "application/json", text: JSON.stringify(body) });
 }
 

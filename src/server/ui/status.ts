@@ -48,7 +48,7 @@ export interface MemberReport {
   /** The active alarms: "nospace" or "corrupt". */
   readonly alarms: readonly string[];
   /** Per-second samples, oldest first. Limited to the requested number and the retention period. */
-  readonly seconds: readonly Second[];
+  readonly seconds: readonly ActivitySample[];
   /**
    * The changes of role, term or leader in the retained period, oldest first. The first one is the state at its
    * beginning.
@@ -74,7 +74,7 @@ export interface LinkChange {
 }
 
 /** A member's requests and disk latency in about one second. */
-export interface Second {
+export interface ActivitySample {
   /** The end of the second. */
   readonly at: number;
   readonly reads: number;
@@ -109,7 +109,7 @@ export interface LeaseOverview {
   /** The number of locks and elections. */
   readonly contestCount: number;
   /** The locks and elections with the longest queues, sorted by name. */
-  readonly contests: readonly Contest[];
+  readonly contests: readonly LockOrElection[];
   readonly leaseCount: number;
   /** The first leases according to `order`. */
   readonly leases: readonly ListedLease[];
@@ -120,7 +120,7 @@ export interface LeaseOverview {
 }
 
 /** A lock or an election. It has either a holder or `blockedBy`. */
-export interface Contest {
+export interface LockOrElection {
   readonly name: Excerpt;
   readonly waiting: number;
   readonly holder?: { readonly lease: string; readonly value: Excerpt };

@@ -4,7 +4,7 @@ import { encodeText } from "../../base/index.ts";
 import { encodeProposal, type MemberCommand } from "../../db/replica/index.ts";
 import { RunState } from "../../lab/trace/index.ts";
 import type { Entry } from "../../raft/index.ts";
-import { FollowedLog } from "./trace-log.ts";
+import { LogTracker } from "./trace-log.ts";
 
 const put = (key: string): MemberCommand => ({
   type: "put",
@@ -17,7 +17,7 @@ const entryOf = (index: number, term: number, command: MemberCommand): Entry => 
 
 /** Returns the traced log after a sequence of last (index, term) pairs. `entries` is the local member's log. */
 function logAfter(entries: readonly Entry[], ends: readonly (readonly [index: number, term: number])[]) {
-  const followed = new FollowedLog({ entryAt: (index) => entries[index - 1], keysUpTo: entries.length });
+  const followed = new LogTracker({ entryAt: (index) => entries[index - 1], keysUpTo: entries.length });
   const state = new RunState();
   for (const [index, term] of ends)
     state.apply({ type: "state", at: 0, replica: "m1", log: followed.advanceTo({ index, term }) });
@@ -76,7 +76,7 @@ test("the trace includes only the newest entries of a rapidly growing log", () =
 
 test("the traced log reveals keys only up to keysUpTo", () => {
   const entries = [entryOf(1, 1, put("open")), entryOf(2, 1, put("guarded"))];
-  const followed = new FollowedLog({ entryAt: (index) => entries[index - 1], keysUpTo: 1 });
+  const followed = new LogTracker({ entryAt: (index) => entries[index - 1], keysUpTo: 1 });
   const texts = [
     { index: 1, term: 1, text: "put open=…" },
     { index: 2, term: 1, text: "put …=…" },

@@ -23,7 +23,7 @@ type LogChange =
   | { readonly kind: "truncate"; readonly from: number }
   | { readonly kind: "compact"; readonly to: number; readonly term: number };
 
-export interface KnownLog {
+export interface LocalLog {
   /** Returns undefined if the entry has been compacted or does not exist yet. */
   readonly entryAt: (index: number) => Entry | undefined;
   /** The trace names the keys of entries up to this index. */
@@ -31,35 +31,39 @@ export interface KnownLog {
 }
 
 /** Tracks one member's log across its recorded state changes. */
-export class FollowedLog {
-  readonly #known: KnownLog;
+export class LogTracker {
+  readonly #localLog: LocalLog;
   /** The terms of the traced entries, by index. */
   readonly #terms = new Map<number, number>();
   #last = 0;
 
-  constructor(known: KnownLog) {
-    this.#known = known;
+  constructor(localLog: LocalLog) {
+    this.#localLog = localLog;
   }
 
   /** The changes that make the log end with (index, term). */
   advanceTo({ index: last, term: lastTerm }: { readonly index: number; readonly term: number }): readonly LogChange[] {
     if (lastTerm === 0) return []; // empty, or compacted as a whole
-    const isEqual = this.#known.entryAt(last)?.term === lastTerm;
+    const matchesLocalLog = this.#localLog.entryAt(last)?.term === lastTerm;
     const from = Math.max(1, last - ENTRIES_MAX + 1);
     const entries: TraceEntry[] = [];
     for (let index = last; index >= from; index--) {
-      const known = isEqual ? this.#known.entryAt(index) : undefined;
-      if (isEqual && known === undefined) break;
+      const localEntry = matchesLocalLog ? this.#localLog.entryAt(index) : undefined;
+      if (matchesLocalLog && localEntry === undefined) break;
       const traced = index <= this.#last ? this.#terms.get(index) : undefined;
-      const term = known?.term ?? Math.min(traced ?? lastTerm, lastTerm);
+      const term = localEntry?.term ?? Math.min(traced ?? lastTerm, lastTerm);
       if (traced === term) break; // this entry and all earlier entries are already in the trace
-      entries.unshift({ index, term, ...(known && contentOf(known, index <= this.#known.keysUpTo)) });
+      entries.unshift({ index, term, ...(localEntry && contentOf(localEntry, index <= this.#localLog.keysUpTo)) });
     }
     const changes: LogChange[] = [];
     const [first] = entries;
     if (first !== undefined) {
       if (first.index > this.#last + 1)
-        changes.push({ kind: "compact", to: first.index - 1, term: this.#known.entryAt(first.index - 1)?.term ?? 0 });
+        changes.push({
+          kind: "compact",
+          to: first.index - 1,
+          term: this.#localLog.entryAt(first.index - 1)?.term ?? 0,
+        });
       changes.push({ kind: "append", entries });
     } else if (last < this.#last) changes.push({ kind: "truncate", from: last + 1 });
     for (const { index, term } of entries) this.#terms.set(index, term);

@@ -5,12 +5,12 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { errorNameOf } from "../../client/internal/index.ts";
-import { currentIncarnation, errorText, type Incarnation, type Wire } from "../../lab/engine/index.ts";
+import { type CallConnection, currentIncarnation, errorText, type Incarnation } from "../../lab/engine/index.ts";
 import { KeyLocks } from "./key-locks.ts";
 import type { Step } from "./step.ts";
 
 /** A point in an app's execution at which a fault can be injected. */
-export interface Point {
+export interface InjectionPoint {
   readonly app: Incarnation;
   /**
    * "result" is just before the app receives a result or an event. "tick" is periodic, regardless of the app's
@@ -19,7 +19,7 @@ export interface Point {
   readonly phase: "request" | "result" | "tick";
   readonly call?: Step | undefined;
   /** For a request, its connection and, if it goes to a member, the name of the etcd RPC. */
-  readonly wire?: Wire;
+  readonly wire?: CallConnection;
   readonly rpc?: string | undefined;
 }
 
@@ -54,10 +54,10 @@ export class CallLog {
   hasSerializableReads = false;
   /** Whether the test body has read key history, or has failed to read it because of a compaction. */
   bodyNeedsHistory = false;
-  readonly #reached: (point: Point) => void;
+  readonly #onPoint: (point: InjectionPoint) => void;
 
-  constructor(reached: (point: Point) => void) {
-    this.#reached = reached;
+  constructor(onPoint: (point: InjectionPoint) => void) {
+    this.#onPoint = onPoint;
   }
 
   /** The call in whose async context the current code runs. */
@@ -84,9 +84,9 @@ export class CallLog {
   ): Promise<Result> {
     const step = this.begin(caller, call);
     try {
-      const result = await this.within(step, invoke);
+      const result = await this.runInCall(step, invoke);
       if (!caller.isDead) Object.assign(step, { endMs: caller.now(), result: textOf(result) });
-      await this.returning(caller, step);
+      await this.beforeResult(caller, step);
       return result;
     } catch (error) {
       const { text, ...failure } = this.noteFailure(caller, error);
@@ -103,23 +103,23 @@ export class CallLog {
   }
 
   /** Runs `act`, and attributes its requests to `call`. */
-  within<Result>(call: Step, act: () => Result): Result {
+  runInCall<Result>(call: Step, act: () => Result): Result {
     return currentCall.run(call, act);
   }
 
   /** Reports that the current process is about to send a request. */
-  sending(wire: Wire, rpc?: string): void {
+  sending(wire: CallConnection, rpc?: string): void {
     const app = currentIncarnation();
-    if (app?.kind === "app") this.#reached({ app, phase: "request", call: this.current, wire, rpc });
+    if (app?.kind === "app") this.#onPoint({ app, phase: "request", call: this.current, wire, rpc });
   }
 
   /**
    * Reports that a result is about to be delivered. If a fault then pauses or crashes the caller, returns a promise
    * that resolves after the pause, or never after a crash.
    */
-  returning(caller: Incarnation, call: Step): Promise<void> | undefined {
+  beforeResult(caller: Incarnation, call: Step): Promise<void> | undefined {
     if (caller.kind !== "app" || caller.isPaused) return undefined;
-    this.#reached({ app: caller, phase: "result", call });
+    this.#onPoint({ app: caller, phase: "result", call });
     return caller.isDead || caller.isPaused ? new Promise((resolve) => caller.deliver(resolve)) : undefined;
   }
 

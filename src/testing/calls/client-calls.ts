@@ -4,7 +4,7 @@
 import { Client, Connection, KeptLease, Leadership, type Live, Lock, type Watcher } from "../../client/index.ts";
 import { Txn } from "../../client/internal/index.ts";
 import { currentIncarnation, failOnAssertion, type Incarnation, type Patches } from "../../lab/engine/index.ts";
-import { fileOf, framesBelow, isOwnFile, siteIn } from "../frames.ts";
+import { fileOf, findCallSite, framesBelow, isKeelsonFile } from "../frames.ts";
 import type { Connections } from "../process/connections.ts";
 import type { CallLog, NewCall } from "./call-log.ts";
 import {
@@ -58,10 +58,10 @@ function intercept<Owner extends object>(
         // Capturing stack frames is slow, and the first frame is usually enough.
         const [first = ""] = framesBelow(intercepted, 1);
         const file = fileOf(first);
-        if (file !== undefined && isOwnFile(file)) return invoke();
+        if (file !== undefined && isKeelsonFile(file)) return invoke();
         const frames =
           file === undefined || file.includes("node_modules") ? framesBelow(intercepted, FRAMES_MAX) : [first];
-        return handle({ caller, site: siteIn(frames), receiver: this as Owner, args, invoke });
+        return handle({ caller, site: findCallSite(frames), receiver: this as Owner, args, invoke });
       },
   );
 }
@@ -77,10 +77,10 @@ function observeMethods(patches: Patches, log: CallLog, connections: Connections
       const { caller, args } = invocation;
       const call = callOf(method, invocation);
       if (call.isSerializable) log.hasSerializableReads = true;
-      const [, duty] = args;
+      const [, task] = args;
       // `elect` ignores errors from a callback that has lost its lock, but a failed assertion must still fail the test.
-      if (method === "elect" && typeof duty === "function")
-        args[1] = (turn: unknown) => failOnAssertion(() => duty(turn));
+      if (method === "elect" && typeof task === "function")
+        args[1] = (turn: unknown) => failOnAssertion(() => task(turn));
       const invoke = async (): Promise<never> => {
         const result = await (call.isSerializable
           ? connections.readStale(caller, invocation.invoke)
@@ -112,7 +112,7 @@ function observeStreams(patches: Patches, log: CallLog): void {
       const { caller } = invocation;
       if (method === "history" && caller.kind !== "app") log.bodyNeedsHistory = true;
       const call = Object.assign(log.begin(caller, callOf(method, invocation)), { result: "started" });
-      const stream: Watcher = log.within(call, invocation.invoke);
+      const stream: Watcher = log.runInCall(call, invocation.invoke);
       const iterate = stream[Symbol.asyncIterator].bind(stream) as () => AsyncIterator<never>;
       const value = (): unknown => observeItems<never>(iterate(), { log, caller, call, textOf });
       return method === "watch" ? Object.defineProperty(stream, Symbol.asyncIterator, { value }) : value();
@@ -128,9 +128,9 @@ function observeItems<Item>(
   const next = items.next.bind(items);
   items.next = async () => {
     try {
-      const item = await log.within(call, next);
+      const item = await log.runInCall(call, next);
       if (item.done === true) return item;
-      await log.returning(caller, call);
+      await log.beforeResult(caller, call);
       log.add(caller, { kind: "event", site, text: `sees ${textOf(item.value)}` });
       return item;
     } catch (error) {
@@ -176,37 +176,38 @@ function observeIncrement(
 
 /** Tracks all locks and leaderships, including those acquired inside `elect` and `once`. */
 function observeHandles(patches: Patches, log: CallLog): void {
-  const acquiring = (original: (...args: unknown[]) => unknown) => async (connection: unknown, session: unknown) => {
+  const wrapAcquire = (original: (...args: unknown[]) => unknown) => async (connection: unknown, session: unknown) => {
     log.hasLocks = true;
     const handle = (await original(connection, session)) as Lock | Leadership | undefined;
     const holder = currentIncarnation();
-    if (handle !== undefined && holder?.isDead === false) acquired(log, holder, { handle, ...Object(session) });
+    if (handle !== undefined && holder?.isDead === false)
+      recordAcquisition(log, holder, { handle, ...Object(session) });
     return handle;
   };
-  patches.wrap(Lock, "acquire", acquiring);
-  patches.wrap(Lock, "tryAcquire", acquiring);
-  patches.wrap(Leadership, "campaign", acquiring);
+  patches.wrap(Lock, "acquire", wrapAcquire);
+  patches.wrap(Lock, "tryAcquire", wrapAcquire);
+  patches.wrap(Leadership, "campaign", wrapAcquire);
 
-  const releasing = (original: (this: unknown, ...args: unknown[]) => unknown) =>
+  const wrapRelease = (original: (this: unknown, ...args: unknown[]) => unknown) =>
     function (this: unknown, ...args: unknown[]) {
-      ended(log, Object(this), { kind: "release", verb: "releases" });
+      recordLockEnd(log, Object(this), { kind: "release", verb: "releases" });
       return original.apply(this, args);
     };
-  patches.wrap(Lock.prototype, "release", releasing);
-  patches.wrap(Leadership.prototype, "resign", releasing);
+  patches.wrap(Lock.prototype, "release", wrapRelease);
+  patches.wrap(Leadership.prototype, "resign", wrapRelease);
 
-  const calling = (method: string) => (invocation: Invocation<unknown>) =>
+  const recordCall = (method: string) => (invocation: Invocation<unknown>) =>
     log.call(invocation.caller, callOf(method, invocation), { invoke: invocation.invoke, textOf: okText });
   for (const name of ["release", Symbol.asyncDispose] as const)
-    intercept(patches, [Lock.prototype, name], calling("release"));
+    intercept(patches, [Lock.prototype, name], recordCall("release"));
   for (const name of ["resign", Symbol.asyncDispose] as const)
-    intercept(patches, [Leadership.prototype, name], calling("resign"));
+    intercept(patches, [Leadership.prototype, name], recordCall("resign"));
   for (const name of ["revoke", Symbol.asyncDispose] as const)
-    intercept(patches, [KeptLease.prototype, name], calling("revoke"));
-  intercept(patches, [Leadership.prototype, "proclaim"], calling("proclaim"));
+    intercept(patches, [KeptLease.prototype, name], recordCall("revoke"));
+  intercept(patches, [Leadership.prototype, "proclaim"], recordCall("proclaim"));
 }
 
-function acquired(
+function recordAcquisition(
   log: CallLog,
   holder: Incarnation,
   session: { handle: Lock | Leadership; name: unknown; lease: KeptLease },
@@ -218,10 +219,12 @@ function acquired(
   log.renewedTtlsMs.add(ttlMs);
   log.held.set(handle, { holder, name, ttlMs, sinceMs: holder.now() });
   log.add(holder, { kind: "acquire", lock: name, text: `holds ${name}` });
-  handle.lost.addEventListener("abort", () => ended(log, handle, { kind: "loss", verb: "learns that it has lost" }));
+  handle.lost.addEventListener("abort", () =>
+    recordLockEnd(log, handle, { kind: "loss", verb: "learns that it has lost" }),
+  );
 }
 
-function ended(log: CallLog, handle: object, { kind, verb }: { kind: "release" | "loss"; verb: string }): void {
+function recordLockEnd(log: CallLog, handle: object, { kind, verb }: { kind: "release" | "loss"; verb: string }): void {
   const held = log.held.get(handle);
   log.held.delete(handle);
   if (held !== undefined) log.add(held.holder, { kind, lock: held.name, text: `${verb} ${held.name}` });

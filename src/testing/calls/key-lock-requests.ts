@@ -18,7 +18,7 @@ interface Exchange {
 }
 
 /** An operation that the cluster has executed. */
-interface Executed {
+interface ExecutedOperation {
   readonly request: Operation["request"];
   readonly txnResponse?: MessageShape<typeof txn.output> | undefined;
   /** The keys that the enclosing transactions found absent. */
@@ -49,7 +49,11 @@ export function keyText(key: string | Uint8Array = ""): string {
   return Buffer.from(key).toString();
 }
 
-function noteOperation(locks: KeyLocks, app: Incarnation, { request, txnResponse, absentKeys = [] }: Executed): void {
+function noteOperation(
+  locks: KeyLocks,
+  app: Incarnation,
+  { request, txnResponse, absentKeys = [] }: ExecutedOperation,
+): void {
   if (request?.case === "requestPut") {
     const { ttlSeconds, lease } = request.value;
     const key = keyText(request.value.key);

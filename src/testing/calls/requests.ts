@@ -10,7 +10,7 @@ import { operationsText } from "./call-text.ts";
 import { ANY_DEPTH, keyText, noteExchange } from "./key-lock-requests.ts";
 import type { Access } from "./step.ts";
 
-interface Contents {
+interface RequestSummary {
   readonly accesses?: readonly Access[];
   /** Undefined or 0 means no TTL. */
   readonly ttlsSeconds?: readonly (bigint | undefined)[];
@@ -33,7 +33,7 @@ export function observeRequests(patches: Patches, log: CallLog): void {
       function (...args) {
         const [path, message] = args as Parameters<Connection["request"]>;
         const caller = currentIncarnation();
-        if (caller !== undefined) record(log, contentsOf(path, message));
+        if (caller !== undefined) record(log, summarizeRequest(path, message));
         const pending = original.apply(this, args) as Promise<Uint8Array>;
         const method = log.current?.method;
         if (caller?.kind === "app" && method !== undefined && !LOCKING_METHODS.has(method)) {
@@ -47,7 +47,7 @@ export function observeRequests(patches: Patches, log: CallLog): void {
   );
 }
 
-function record(log: CallLog, { accesses = [], ttlsSeconds = [], operations }: Contents): void {
+function record(log: CallLog, { accesses = [], ttlsSeconds = [], operations }: RequestSummary): void {
   for (const seconds of ttlsSeconds) if (seconds !== undefined && seconds > 0n) log.ttlsMs.add(1000 * Number(seconds));
   const { current: call } = log;
   if (call === undefined) return;
@@ -56,26 +56,28 @@ function record(log: CallLog, { accesses = [], ttlsSeconds = [], operations }: C
   if (call.method === "transaction" && operations) call.text = `transaction ${operationsText(operations)}`;
 }
 
-function contentsOf(path: string, message: Uint8Array): Contents {
+function summarizeRequest(path: string, message: Uint8Array): RequestSummary {
   switch (path) {
     case "/etcdserverpb.KV/Put":
-      return ofOperation({ request: { case: "requestPut", value: fromBinary(put.input, message) } });
+      return summarizeOperation({ request: { case: "requestPut", value: fromBinary(put.input, message) } });
     case "/etcdserverpb.KV/Range":
-      return ofOperation({ request: { case: "requestRange", value: fromBinary(range.input, message) } });
+      return summarizeOperation({ request: { case: "requestRange", value: fromBinary(range.input, message) } });
     case "/etcdserverpb.KV/DeleteRange":
-      return ofOperation({ request: { case: "requestDeleteRange", value: fromBinary(deleteRange.input, message) } });
+      return summarizeOperation({
+        request: { case: "requestDeleteRange", value: fromBinary(deleteRange.input, message) },
+      });
     case "/etcdserverpb.KV/Txn":
-      return ofOperation({ request: { case: "requestTxn", value: fromBinary(txn.input, message, ANY_DEPTH) } });
+      return summarizeOperation({ request: { case: "requestTxn", value: fromBinary(txn.input, message, ANY_DEPTH) } });
     case "/etcdserverpb.Lease/LeaseGrant":
       return { ttlsSeconds: [fromBinary(Lease.method.leaseGrant.input, message).TTL] };
     case "/keelsonpb.Counters/Increment":
-      return ofIncrement(new MessageReader(message));
+      return summarizeIncrement(new MessageReader(message));
     default:
       return {};
   }
 }
 
-function ofOperation({ request }: Operation): Contents {
+function summarizeOperation({ request }: Operation): RequestSummary {
   switch (request?.case) {
     case undefined:
       return {};
@@ -89,7 +91,7 @@ function ofOperation({ request }: Operation): Contents {
       return { accesses: [accessOf("write", request.value)] };
     case "requestTxn": {
       const { compare = [], success = [], failure = [] } = request.value;
-      const parts = [...success, ...failure].map(ofOperation);
+      const parts = [...success, ...failure].map(summarizeOperation);
       return {
         accesses: [...compare.map((each) => accessOf("read", each)), ...parts.flatMap(({ accesses = [] }) => accesses)],
         ttlsSeconds: parts.flatMap(({ ttlsSeconds = [] }) => ttlsSeconds),
@@ -99,7 +101,7 @@ function ofOperation({ request }: Operation): Contents {
   }
 }
 
-function ofIncrement(reader: MessageReader): Contents {
+function summarizeIncrement(reader: MessageReader): RequestSummary {
   const accesses: Access[] = [];
   const ttlsSeconds: bigint[] = [];
   for (let field = reader.next(); field !== 0; field = reader.next()) {

@@ -5,7 +5,7 @@
 // Shrinking can therefore replay a subset of the faults, even though omitting the others changes all timing.
 import { RpcError } from "../../client/index.ts";
 import { FAULT_KINDS, type Incarnation, type RunFault, type SeedRun } from "../../lab/engine/index.ts";
-import { type CallLog, callSiteOf, type Point } from "../calls/call-log.ts";
+import { type CallLog, callSiteOf, type InjectionPoint } from "../calls/call-log.ts";
 import { durationText, OPERATOR, type Step } from "../calls/step.ts";
 import type { Apps } from "../process/apps.ts";
 import type { Connections } from "../process/connections.ts";
@@ -32,7 +32,7 @@ export interface ChaosPlan {
   readonly overrun?: "never" | "idle";
 }
 
-interface Parts {
+interface ChaosOptions {
   readonly log: CallLog;
   readonly connections: Connections;
   readonly apps: Apps;
@@ -42,7 +42,7 @@ interface Parts {
 /** One call of `chaos`. */
 interface Period {
   readonly apps: ReadonlySet<string>;
-  readonly draws: FaultChooser;
+  readonly chooser: FaultChooser;
   readonly mayCompact: boolean;
   /** The test has listed the fault kinds. */
   readonly isListed: boolean;
@@ -56,7 +56,7 @@ const TICK_MS = 500;
 const COMPACTION_MS = 100;
 
 export class Chaos {
-  readonly struck = new Map<string, ChosenFault>();
+  readonly injectedFaults = new Map<string, ChosenFault>();
   /** The number of calls of `chaos`. */
   periods = 0;
   hasCompacted = false;
@@ -67,15 +67,15 @@ export class Chaos {
   readonly #connections: Connections;
   readonly #apps: Apps;
   readonly #plan: ChaosPlan;
-  readonly #open = new Set<Period>();
+  readonly #activePeriods = new Set<Period>();
   readonly #visits = new Map<string, number>();
   /** An app gets no further aimed fault before this time, because that would cut its outage short. */
-  readonly #sparedUntilMs = new WeakMap<Incarnation, number>();
+  readonly #exemptUntilMs = new WeakMap<Incarnation, number>();
   /** The point at which a fault is currently being injected. */
-  #point: Point | undefined;
+  #point: InjectionPoint | undefined;
   #operator: Incarnation | undefined;
 
-  constructor(run: SeedRun, { log, connections, apps, plan }: Parts) {
+  constructor(run: SeedRun, { log, connections, apps, plan }: ChaosOptions) {
     this.#run = run;
     this.#log = log;
     this.#connections = connections;
@@ -85,23 +85,24 @@ export class Chaos {
       this.#record(fault.target, processFaultText(fault, this.#point), Math.abs(fault.ms));
   }
 
-  async during(ms: number, listed?: readonly AnyKind[]): Promise<void> {
-    const kinds = listed ?? CHAOS_KINDS;
+  async runFor(ms: number, listedKinds?: readonly AnyKind[]): Promise<void> {
+    const kinds = listedKinds ?? CHAOS_KINDS;
     const run = this.#run;
     const { seed, overrun, onlyKind, withoutTimedFaults, withoutCompaction } = this.#plan;
     const apps = run.processes.filter(({ kind }) => kind === "app");
     const random = run.random(`aimed/${this.periods++}`);
     const period = {
       apps: new Set(apps.map(({ name }) => name)),
-      draws: new FaultChooser(random, this.#log, {
+      chooser: new FaultChooser(random, this.#log, {
         seed,
         kinds: kinds.filter((kind) => kind === (onlyKind ?? kind)),
         ms,
         mayOverrun: overrun !== "never",
-        mayStop: (app) => !this.#apps.isStopping(app) && (listed !== undefined || this.#apps.shouldStopByDefault(app)),
+        mayStop: (app) =>
+          !this.#apps.isStopping(app) && (listedKinds !== undefined || this.#apps.shouldStopByDefault(app)),
       }),
       mayCompact: kinds.includes("compact") && !withoutCompaction,
-      isListed: listed !== undefined,
+      isListed: listedKinds !== undefined,
       untilMs: run.nowMs + ms - 1,
       overrunMs: 0,
     };
@@ -109,55 +110,57 @@ export class Chaos {
     const tick = (): void => {
       const app = apps[ticks++ % apps.length]?.incarnation;
       if (app === undefined || run.nowMs >= period.untilMs) return;
-      this.reached({ app, phase: "tick" });
+      this.onPoint({ app, phase: "tick" });
       this.#after(TICK_MS, tick);
     };
     this.#after(TICK_MS, tick);
-    this.#open.add(period);
+    this.#activePeriods.add(period);
     await run.chaos(ms, withoutTimedFaults ? [] : FAULT_KINDS.filter((kind) => kinds.includes(kind)));
-    this.#open.delete(period);
+    this.#activePeriods.delete(period);
     if (period.overrunMs > 0) await run.sleep(period.overrunMs);
   }
 
-  reached(point: Point): void {
+  onPoint(point: InjectionPoint): void {
     const { app, call, rpc, phase } = point;
     const nowMs = app.now();
-    const periods = [...this.#open].filter(({ apps, untilMs }) => apps.has(app.name) && nowMs < untilMs);
-    if (periods.length === 0 || app.isDead || app.isPaused || nowMs < (this.#sparedUntilMs.get(app) ?? 0)) return;
+    const periods = [...this.#activePeriods].filter(({ apps, untilMs }) => apps.has(app.name) && nowMs < untilMs);
+    if (periods.length === 0 || app.isDead || app.isPaused || nowMs < (this.#exemptUntilMs.get(app) ?? 0)) return;
     const name = `${call === undefined ? "" : callSiteOf(call)} ${rpc ?? phase}`;
     const count = (this.#visits.get(`${app.name} ${name}`) ?? 0) + 1;
     this.#visits.set(`${app.name} ${name}`, count);
     const identity = `${app.name} ${name} ${count}`;
     const { aimed } = this.#plan;
     for (const period of periods) {
-      const drawn = aimed ? aimed.get(identity) : period.draws.at(point, { name, leftMs: period.untilMs - nowMs });
-      if (drawn === undefined || !drawn.effect.fits(point)) continue;
-      this.struck.set(identity, drawn);
-      return this.#strike(drawn, point, period);
+      const fault = aimed
+        ? aimed.get(identity)
+        : period.chooser.chooseAt(point, { name, leftMs: period.untilMs - nowMs });
+      if (fault === undefined || !fault.effect.appliesTo(point)) continue;
+      this.injectedFaults.set(identity, fault);
+      return this.#inject(fault, point, period);
     }
   }
 
   /** Injects the "stop" fault, which lasts until the app restarts. */
   stop(name: string, graceMs: number, { isListed = true } = {}): void {
-    const app = this.#apps.named(name);
+    const app = this.#apps.findApp(name);
     const fault = this.#record(name, `gets SIGTERM, and has ${durationText(graceMs)} to exit`, graceMs);
     this.#apps.stop(app, { graceMs, isListed, onRestart: () => (fault.endMs = this.#run.nowMs) });
   }
 
-  #strike({ effect, mayOverrun, ms: drawnMs }: ChosenFault, point: Point, period: Period): void {
+  #inject({ effect, mayOverrun, ms: chosenMs }: ChosenFault, point: InjectionPoint, period: Period): void {
     const run = this.#run;
     const { app, call } = point;
     const leftMs = Math.floor(period.untilMs - run.nowMs);
-    const ms = mayOverrun ? drawnMs : Math.min(drawnMs, leftMs);
+    const ms = mayOverrun ? chosenMs : Math.min(chosenMs, leftMs);
     if (ms > leftMs) {
       period.overrunMs = Math.max(period.overrunMs, ms - leftMs);
       run.network.timeline.graceMs += ms;
       this.hasOverrun = true;
       if (this.#plan.overrun === "idle") return;
     }
-    if (effect.kind === "outage") this.#sparedUntilMs.set(app, run.nowMs + ms);
+    if (effect.kind === "outage") this.#exemptUntilMs.set(app, run.nowMs + ms);
     // A crash would end the outage early, and a new leader would renew the lease.
-    if (effect.outlastsTtl && this.#log.ttlsMs.size > 0) run.faults.calmUntilMs = run.nowMs + ms;
+    if (effect.outlastsTtl && this.#log.ttlsMs.size > 0) run.faults.suppressUntilMs = run.nowMs + ms;
     if (call !== undefined) this.#log.sites.set(callSiteOf(call), true);
     const compactLate = (): void => {
       if (period.mayCompact && ms > COMPACTION_MS) this.#after(ms - COMPACTION_MS, () => this.#compact());
@@ -165,7 +168,7 @@ export class Chaos {
     this.#point = point;
     if (effect.text !== undefined) this.#record(app.name, effect.text(requestText(point), durationText(ms)), ms);
     const stop = (): void => this.stop(app.name, ms, { isListed: period.isListed });
-    effect.strike({ ...point, ms, run, connections: this.#connections, compactLate, stop, after: this.#after });
+    effect.inject({ ...point, ms, run, connections: this.#connections, compactLate, stop, after: this.#after });
     this.#point = undefined;
   }
 
@@ -199,12 +202,12 @@ export class Chaos {
 }
 
 /** "put", or "lock's LeaseGrant" if a call has several requests. */
-function requestText({ call, rpc }: Point): string {
+function requestText({ call, rpc }: InjectionPoint): string {
   const method = call?.method ?? "the client";
   return rpc === undefined || /^(put|get|getKey|delete|txn|watch)$/.test(method) ? method : `${method}'s ${rpc}`;
 }
 
-function processFaultText({ kind, ms }: RunFault, point: Point | undefined): string {
+function processFaultText({ kind, ms }: RunFault, point: InjectionPoint | undefined): string {
   const duration = durationText(Math.abs(ms));
   const moment = point?.phase === "request" ? `it sends ${requestText(point)}` : "it gets the result";
   const before = point === undefined ? "" : ` before ${moment}`;

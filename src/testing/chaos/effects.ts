@@ -2,13 +2,13 @@
 // and members, so every error that the application sees comes from the real client.
 import type { SeedRun } from "../../lab/engine/index.ts";
 import type { ChaosKind } from "../../lab/engine/simulation/index.ts";
-import type { Point } from "../calls/call-log.ts";
+import type { InjectionPoint } from "../calls/call-log.ts";
 import type { Connections } from "../process/connections.ts";
 
 export type AnyKind = ChaosKind | "stop";
 
 /** The context in which a fault is injected. */
-export interface Strike extends Point {
+export interface InjectionContext extends InjectionPoint {
   readonly ms: number;
   readonly run: SeedRun;
   readonly connections: Connections;
@@ -26,33 +26,33 @@ export interface Effect {
   readonly outlastsTtl?: boolean;
   /** The probability that the fault is injected once chosen. Defaults to 1. */
   readonly weight?: number;
-  fits(point: Point): boolean;
+  appliesTo(point: InjectionPoint): boolean;
   /** The report text that follows the app's name. Omitted for process faults, which are reported separately. */
   text?(call: string, duration: string): string;
-  strike(context: Strike): void;
+  inject(context: InjectionContext): void;
 }
 
-const SHORT = { from: 50, to: 3000 };
-const LONG = { from: 3000, to: 15_000 };
+const SHORT_MS = { from: 50, to: 3000 };
+const LONG_MS = { from: 3000, to: 15_000 };
 /** The longest delays exceed the request timeout. */
-const LATE = { from: 250, to: 12_000 };
+const DELAY_MS = { from: 250, to: 12_000 };
 /** Long enough for a request to be written, but shorter than the client's timeout for an unresponsive member. */
-const RESET = { from: 20, to: 400 };
+const RESET_MS = { from: 20, to: 400 };
 
 /** The grace period after SIGTERM, which matches Docker's default. */
 export const GRACE_MS = 10_000;
 
 const always = (): boolean => true;
-const inCall = ({ phase }: Point): boolean => phase !== "tick";
-const hasWire = ({ wire }: Point): boolean => wire !== undefined;
-const mayBreak = ({ wire }: Point): boolean => wire?.reset !== undefined;
+const inCall = ({ phase }: InjectionPoint): boolean => phase !== "tick";
+const hasWire = ({ wire }: InjectionPoint): boolean => wire !== undefined;
+const canReset = ({ wire }: InjectionPoint): boolean => wire?.reset !== undefined;
 
-function pause({ run, app, ms }: Strike): void {
+function pause({ run, app, ms }: InjectionContext): void {
   run.inflict({ kind: "pause", target: app.name, ms });
 }
 
 /** Cuts an app off from the members. It still reaches the services. */
-function disconnect({ run, app, ms, connections, after, compactLate }: Strike): void {
+function disconnect({ run, app, ms, connections, after, compactLate }: InjectionContext): void {
   const isBetween = (one: string, other: string): boolean => one === app.name && run.members.includes(other);
   after(
     ms,
@@ -67,79 +67,79 @@ const disconnectionText = (_: string, duration: string): string => `can't reach 
 export const EFFECTS: readonly Effect[] = [
   {
     kind: "loss",
-    durationMs: RESET,
-    fits: mayBreak,
+    durationMs: RESET_MS,
+    appliesTo: canReset,
     text: (call) => `sends ${call}, but the request is lost`,
-    strike({ wire, ms, after }) {
-      wire?.forth.sever();
+    inject({ wire, ms, after }) {
+      wire?.toServer.sever();
       after(ms, () => wire?.reset?.());
     },
   },
   {
     kind: "loss",
-    durationMs: RESET,
-    fits: mayBreak,
+    durationMs: RESET_MS,
+    appliesTo: canReset,
     text: (call) => `sends ${call}, but the response is lost`,
-    strike({ wire, ms, after }) {
-      wire?.back.sever();
+    inject({ wire, ms, after }) {
+      wire?.toClient.sever();
       after(ms, () => wire?.reset?.());
     },
   },
   {
     kind: "loss",
     durationMs: { from: 200, to: 6000 },
-    fits: mayBreak,
+    appliesTo: canReset,
     text: (call, duration) => `loses its connection, and ${call} still arrives after ${duration}`,
-    strike({ wire, ms, after }) {
-      wire?.forth.delay(ms);
-      after(Math.min(ms, RESET.from), () => wire?.reset?.());
+    inject({ wire, ms, after }) {
+      wire?.toServer.delay(ms);
+      after(Math.min(ms, RESET_MS.from), () => wire?.reset?.());
     },
   },
   {
     kind: "delay",
-    durationMs: LATE,
-    fits: hasWire,
+    durationMs: DELAY_MS,
+    appliesTo: hasWire,
     text: (call, duration) => `sends ${call}, but the request is delayed by ${duration}`,
-    strike: ({ wire, ms }) => wire?.forth.delay(ms),
+    inject: ({ wire, ms }) => wire?.toServer.delay(ms),
   },
   {
     kind: "delay",
-    durationMs: LATE,
-    fits: hasWire,
+    durationMs: DELAY_MS,
+    appliesTo: hasWire,
     text: (call, duration) => `sends ${call}, but the response is delayed by ${duration}`,
-    strike: ({ wire, ms }) => wire?.back.delay(ms),
+    inject: ({ wire, ms }) => wire?.toClient.delay(ms),
   },
   {
     kind: "crash",
-    durationMs: SHORT,
-    fits: inCall,
-    strike: ({ run, app, ms }) => run.inflict({ kind: "crash", target: app.name, ms }),
+    durationMs: SHORT_MS,
+    appliesTo: inCall,
+    inject: ({ run, app, ms }) => run.inflict({ kind: "crash", target: app.name, ms }),
   },
-  { kind: "pause", durationMs: { from: 200, to: 8000 }, fits: inCall, strike: pause },
-  { kind: "outage", durationMs: LONG, outlastsTtl: true, fits: always, strike: pause },
+  { kind: "pause", durationMs: { from: 200, to: 8000 }, appliesTo: inCall, inject: pause },
+  { kind: "outage", durationMs: LONG_MS, outlastsTtl: true, appliesTo: always, inject: pause },
   {
     kind: "outage",
-    durationMs: LONG,
+    durationMs: LONG_MS,
     outlastsTtl: true,
     weight: 0.3,
-    fits: always,
+    appliesTo: always,
     text: disconnectionText,
-    strike: disconnect,
+    inject: disconnect,
   },
   {
     kind: "outage",
-    durationMs: LONG,
+    durationMs: LONG_MS,
     weight: 0.2,
-    fits: ({ rpc }) => rpc === "Put" || rpc === "Txn" || rpc === "DeleteRange" || rpc === "Increment",
-    strike({ run, ms }) {
+    appliesTo: ({ rpc }) => rpc === "Put" || rpc === "Txn" || rpc === "DeleteRange" || rpc === "Increment",
+    inject({ run, ms }) {
       for (const target of run.members.slice(1)) run.inflict({ kind: "partition", target, ms });
     },
   },
   {
     kind: "lag",
     durationMs: { from: 1000, to: 8000 },
-    fits: ({ rpc, phase }) => rpc !== undefined || phase === "tick",
-    strike({ run, app, ms, connections, after }) {
+    appliesTo: ({ rpc, phase }) => rpc !== undefined || phase === "tick",
+    inject({ run, app, ms, connections, after }) {
       const target = connections.followerFor(app);
       if (target === undefined || connections.lagging !== undefined) return;
       connections.lagging = target;
@@ -150,19 +150,19 @@ export const EFFECTS: readonly Effect[] = [
   {
     kind: "compact",
     durationMs: { from: 200, to: 750 },
-    fits: ({ rpc }) => rpc === "Range" || rpc === "Watch",
+    appliesTo: ({ rpc }) => rpc === "Range" || rpc === "Watch",
     text: (call, duration) => `sends ${call}, but the request is delayed by ${duration}`,
-    strike({ wire, ms, compactLate }) {
-      wire?.forth.delay(ms);
+    inject({ wire, ms, compactLate }) {
+      wire?.toServer.delay(ms);
       compactLate();
     },
   },
   {
     kind: "compact",
     durationMs: { from: 1500, to: 6000 },
-    fits: ({ phase, call }) => phase === "tick" || call?.method === "watch",
+    appliesTo: ({ phase, call }) => phase === "tick" || call?.method === "watch",
     text: disconnectionText,
-    strike: disconnect,
+    inject: disconnect,
   },
-  { kind: "stop", durationMs: { from: GRACE_MS, to: GRACE_MS }, fits: always, strike: ({ stop }) => stop() },
+  { kind: "stop", durationMs: { from: GRACE_MS, to: GRACE_MS }, appliesTo: always, inject: ({ stop }) => stop() },
 ];

@@ -8,8 +8,8 @@
 // Each seed therefore enables only some kinds of fault (swarm testing), and consecutive seeds rotate through the kinds.
 // Seeds are independent, so each can be replayed alone.
 import type { Prng } from "../../base/index.ts";
-import { drawDuration, type Incarnation } from "../../lab/engine/index.ts";
-import type { CallLog, Point } from "../calls/call-log.ts";
+import { type Incarnation, randomDuration } from "../../lab/engine/index.ts";
+import type { CallLog, InjectionPoint } from "../calls/call-log.ts";
 import { type AnyKind, EFFECTS, type Effect, GRACE_MS } from "./effects.ts";
 
 export interface ChosenFault {
@@ -19,7 +19,7 @@ export interface ChosenFault {
   readonly mayOverrun: boolean;
 }
 
-interface DrawOptions {
+interface ChooserOptions {
   readonly seed: number;
   readonly kinds: readonly AnyKind[];
   readonly ms: number;
@@ -30,7 +30,7 @@ interface DrawOptions {
 interface Visits {
   count: number;
   lastMs: number;
-  readonly struck: Map<Effect, number>;
+  readonly injectionCounts: Map<Effect, number>;
 }
 
 /** Kinds with several effects get more seeds. */
@@ -64,14 +64,14 @@ const OUTAGE_CHANCE = { holder: 0.15, bystander: 0.02 };
 export class FaultChooser {
   readonly #random: Prng;
   readonly #log: CallLog;
-  readonly #options: DrawOptions;
+  readonly #options: ChooserOptions;
   readonly #enabled: Set<AnyKind>;
   readonly #gapMs: number;
   readonly #visits = new Map<string, Visits>();
   /** Outages do not overlap. The next may start once the remaining time has dropped to this value. */
   #nextOutageLeftMs: number;
 
-  constructor(random: Prng, log: CallLog, options: DrawOptions) {
+  constructor(random: Prng, log: CallLog, options: ChooserOptions) {
     this.#random = random;
     this.#log = log;
     this.#options = options;
@@ -81,7 +81,7 @@ export class FaultChooser {
       [...new Set(rotation)].filter((kind) => random.chance(FURTHER_KIND_CHANCE) || kind === first),
     );
     if (first === "crash") this.#enabled.delete("outage");
-    this.#gapMs = drawDuration(random, GAP_MS);
+    this.#gapMs = randomDuration(random, GAP_MS);
     this.#nextOutageLeftMs = options.ms * (1 - FIRST_OUTAGE.from - FIRST_OUTAGE.within * random.float());
   }
 
@@ -89,30 +89,39 @@ export class FaultChooser {
    * Returns the fault to inject at a point, if any. `name` identifies the point across all apps, and `leftMs` is the
    * remaining duration of `chaos`.
    */
-  at(point: Point, { name, leftMs }: { readonly name: string; readonly leftMs: number }): ChosenFault | undefined {
-    const visits = this.#visits.get(name) ?? { count: 0, lastMs: point.app.now(), struck: new Map<Effect, number>() };
+  chooseAt(
+    point: InjectionPoint,
+    { name, leftMs }: { readonly name: string; readonly leftMs: number },
+  ): ChosenFault | undefined {
+    const visits = this.#visits.get(name) ?? {
+      count: 0,
+      lastMs: point.app.now(),
+      injectionCounts: new Map<Effect, number>(),
+    };
     this.#visits.set(name, visits);
     const share = (point.app.now() - visits.lastMs) / (this.#gapMs * this.#visits.size);
     visits.lastMs = point.app.now();
     const isDue = this.#random.chance(Math.min(CHANCE_MAX, share + CHANCE_MAX / ++visits.count));
-    if (!isDue && !(this.#isAtWork(point) && this.#random.chance(CHANCE_MAX))) return undefined;
+    if (!isDue && !(this.#isInCriticalSection(point) && this.#random.chance(CHANCE_MAX))) return undefined;
 
-    const timesOf = (effect: Effect): number => visits.struck.get(effect) ?? 0;
-    const fitting = EFFECTS.filter(
+    const injectionCount = (effect: Effect): number => visits.injectionCounts.get(effect) ?? 0;
+    const applicable = EFFECTS.filter(
       (effect) =>
-        (isDue || effect.kind === "outage") && this.#isEnabled(effect.kind, point, visits) && effect.fits(point),
+        (isDue || effect.kind === "outage") && this.#isEnabled(effect.kind, point, visits) && effect.appliesTo(point),
     );
-    for (const effect of this.#random.shuffle(fitting).sort((one, other) => timesOf(one) - timesOf(other))) {
-      const drawn = this.#draw(effect, point, leftMs);
-      if (drawn === undefined) continue;
-      visits.struck.set(effect, timesOf(effect) + 1);
-      return drawn;
+    for (const effect of this.#random
+      .shuffle(applicable)
+      .sort((one, other) => injectionCount(one) - injectionCount(other))) {
+      const fault = this.#createFault(effect, point, leftMs);
+      if (fault === undefined) continue;
+      visits.injectionCounts.set(effect, injectionCount(effect) + 1);
+      return fault;
     }
     return undefined;
   }
 
   /** Besides their chosen kinds, even-numbered seeds enable the kinds to which the application looks vulnerable. */
-  #isEnabled(kind: AnyKind, { app }: Point, { count }: Visits): boolean {
+  #isEnabled(kind: AnyKind, { app }: InjectionPoint, { count }: Visits): boolean {
     const { seed, kinds, mayStop } = this.#options;
     if (kind === "stop") return kinds.includes(kind) && (seed % 2 === 0 || this.#enabled.size === 0) && mayStop(app);
     // The lock of a crashed app may stop the others for most of the run.
@@ -140,55 +149,57 @@ export class FaultChooser {
    * lock.
    */
   #mayExpire(ttlMs: number): boolean {
-    const isOfLock = this.#log.renewedTtlsMs.has(ttlMs) || this.#log.keyLocks.releasedTtlsMs.has(ttlMs);
-    return ttlMs <= this.#options.ms || (isOfLock && ttlMs <= OVERRUN_TTL_MS_MAX);
+    const isLockTtl = this.#log.renewedTtlsMs.has(ttlMs) || this.#log.keyLocks.releasedTtlsMs.has(ttlMs);
+    return ttlMs <= this.#options.ms || (isLockTtl && ttlMs <= OVERRUN_TTL_MS_MAX);
   }
 
   /** Whether the holder of a lock begins a call, after it has had time to read something. */
-  #isAtWork({ app, phase, call, rpc }: Point): boolean {
+  #isInCriticalSection({ app, phase, call, rpc }: InjectionPoint): boolean {
     // The holder of a hand-made lock often reads to check that it still owns the lock. The harmful moment is after
     // that.
     if (rpc === "Range" && this.#log.locksOf(app).length === 0) return false;
     return phase === "request" && this.#locksOf(app).some(({ sinceMs }) => sinceMs < (call?.atMs ?? 0));
   }
 
-  #draw(effect: Effect, point: Point, leftMs: number): ChosenFault | undefined {
-    if (effect.kind === "outage") return this.#outage(effect, point, leftMs);
-    if (effect.kind !== "stop") return this.#plain(effect);
+  #createFault(effect: Effect, point: InjectionPoint, leftMs: number): ChosenFault | undefined {
+    if (effect.kind === "outage") return this.#createOutage(effect, point, leftMs);
+    if (effect.kind !== "stop") return this.#withRandomDuration(effect);
     // An application may rely on its full grace period, so stop it only if that period fits into the remaining time.
     const ms = Math.min(GRACE_MS, Math.floor(this.#options.ms / 2));
     return ms <= leftMs ? { effect, ms, mayOverrun: false } : undefined;
   }
 
-  #plain(effect: Effect): ChosenFault {
-    return { effect, ms: drawDuration(this.#random, effect.durationMs), mayOverrun: false };
+  #withRandomDuration(effect: Effect): ChosenFault {
+    return { effect, ms: randomDuration(this.#random, effect.durationMs), mayOverrun: false };
   }
 
-  #outage(effect: Effect, point: Point, leftMs: number): ChosenFault | undefined {
+  #createOutage(effect: Effect, point: InjectionPoint, leftMs: number): ChosenFault | undefined {
     if (leftMs > this.#nextOutageLeftMs) return undefined;
-    const own = this.#locksOf(point.app);
-    const isAtWork = this.#isAtWork(point);
-    const chance = own.length > 0 ? OUTAGE_CHANCE.holder : OUTAGE_CHANCE.bystander;
+    const heldLocks = this.#locksOf(point.app);
+    const isInCriticalSection = this.#isInCriticalSection(point);
+    const chance = heldLocks.length > 0 ? OUTAGE_CHANCE.holder : OUTAGE_CHANCE.bystander;
     const hasHolders = this.#log.hasLocks || [...this.#log.keyLocks.ttlsMs].some((ttlMs) => this.#mayExpire(ttlMs));
-    if (!this.#random.chance((effect.weight ?? 1) * (hasHolders && !isAtWork ? chance : 1))) return undefined;
+    if (!this.#random.chance((effect.weight ?? 1) * (hasHolders && !isInCriticalSection ? chance : 1)))
+      return undefined;
     // A key that is never released may not be a lock, so it must not hide the other TTLs of the program.
-    const known = own.length > 0 && this.#hasLocks ? own.map(({ ttlMs }) => ttlMs) : [...this.#log.ttlsMs];
-    const ttlsMs = effect.outlastsTtl ? known : [];
-    const drawn = this.#beyondTtl(effect, ttlsMs, leftMs) ?? this.#plain(effect);
-    this.#nextOutageLeftMs = leftMs - drawn.ms - this.#gapMs;
-    return drawn;
+    const knownTtlsMs =
+      heldLocks.length > 0 && this.#hasLocks ? heldLocks.map(({ ttlMs }) => ttlMs) : [...this.#log.ttlsMs];
+    const ttlsMs = effect.outlastsTtl ? knownTtlsMs : [];
+    const fault = this.#outageBeyondTtl(effect, ttlsMs, leftMs) ?? this.#withRandomDuration(effect);
+    this.#nextOutageLeftMs = leftMs - fault.ms - this.#gapMs;
+    return fault;
   }
 
   /**
    * Returns an outage that outlasts one of the TTLs. It may prolong `chaos` only if the TTL exceeds half its duration.
    */
-  #beyondTtl(effect: Effect, ttlsMs: readonly number[], leftMs: number): ChosenFault | undefined {
+  #outageBeyondTtl(effect: Effect, ttlsMs: readonly number[], leftMs: number): ChosenFault | undefined {
     const { ms, mayOverrun } = this.#options;
     const isLong = (ttlMs: number): boolean =>
       mayOverrun && ttlMs > ms / 2 && ttlMs <= OVERRUN_TTL_MS_MAX && this.#mayExpire(ttlMs);
     const possible = ttlsMs.filter((ttlMs) => ttlMs < leftMs || isLong(ttlMs));
     if (possible.length === 0) return undefined;
     const ttlMs = this.#random.pick(possible);
-    return { effect, ms: ttlMs + drawDuration(this.#random, BEYOND_TTL_MS), mayOverrun: isLong(ttlMs) };
+    return { effect, ms: ttlMs + randomDuration(this.#random, BEYOND_TTL_MS), mayOverrun: isLong(ttlMs) };
   }
 }

@@ -35,9 +35,9 @@ const REMEDIES: readonly { readonly frame: RegExp; readonly remedy: string }[] =
       "from sim.service().",
   },
 ];
-const OF_SOCKETS =
+const SOCKET_REMEDY =
   "Sockets aren't simulated. Replace the code or library that uses them with a fake from sim.service().";
-const OF_SERVERS = "Only a node:http server can listen in a simulation, without TLS or HTTP/2.";
+const SERVER_REMEDY = "Only a node:http server can listen in a simulation, without TLS or HTTP/2.";
 
 export function refuseRealNetwork(patches: Patches): void {
   const guard = (owner: object, names: readonly string[], { action, remedy, isReal }: Guard): void => {
@@ -55,7 +55,7 @@ export function refuseRealNetwork(patches: Patches): void {
       );
   };
   guard(net.Socket.prototype, ["connect"], { action: SOCKET });
-  guard(net.Server.prototype, ["listen"], { action: SOCKET, remedy: OF_SERVERS });
+  guard(net.Server.prototype, ["listen"], { action: SOCKET, remedy: SERVER_REMEDY });
   guard(dgram.Socket.prototype, ["bind", "connect", "send"], { action: SOCKET });
   // Connections from before the run. Standard output may be a socket, too, but has no port.
   guard(net.Socket.prototype, ["write", "end"], {
@@ -79,14 +79,16 @@ export function refuse(caller: Incarnation, frames: readonly string[], remedy: s
 }
 
 function remedyFor(frames: readonly string[]): string {
-  return REMEDIES.find(({ frame }) => frames.some((each) => frame.test(each)))?.remedy ?? OF_SOCKETS;
+  return REMEDIES.find(({ frame }) => frames.some((each) => frame.test(each)))?.remedy ?? SOCKET_REMEDY;
 }
 
 /** False for a URL such as `data:`, and if the test has mocked `fetch` or its dispatcher. */
 export function usesRealNetwork(fetch: unknown, resource: unknown): boolean {
   const dispatcher = Reflect.get(globalThis, Symbol.for("undici.globalDispatcher.1"));
-  const isNodes = Function.prototype.toString.call(fetch).includes("internal/deps/undici");
-  return isNodes && dispatcher?.isMockActive !== true && /^\s*https?:/i.test(String(Object(resource).url ?? resource));
+  const isBuiltInFetch = Function.prototype.toString.call(fetch).includes("internal/deps/undici");
+  return (
+    isBuiltInFetch && dispatcher?.isMockActive !== true && /^\s*https?:/i.test(String(Object(resource).url ?? resource))
+  );
 }
 
 /** Resolves "localhost" without DNS, because Fastify looks it up before listening. */

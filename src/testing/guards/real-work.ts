@@ -9,7 +9,7 @@
 import { createHook } from "node:async_hooks";
 import * as timers from "node:timers/promises";
 import { currentIncarnation, type Incarnation } from "../../lab/engine/index.ts";
-import { callerIn, framesBelow, isOfProgram, placeOf } from "../frames.ts";
+import { findCallerFrame, framesBelow, isApplicationFrame, locationOf } from "../frames.ts";
 
 /** Simulated code has started real work. The stack is that of the call, if Node made the resource within it. */
 export class RealWorkError extends Error {
@@ -29,7 +29,7 @@ interface RealWork extends Refusal {
 }
 
 export const USE_A_FAKE = "Replace it with a fake from sim.service().";
-const COPIES_STAY_REAL =
+const SAVED_REFERENCE_REMEDY =
   "A function reference saved before the run stays real, as with promisify() at the top of a module that the test " +
   "imports, and under Jest so does a named import. Give sim.app an entry file, so that the app loads that module itself.";
 
@@ -40,7 +40,7 @@ const REAL_WORK: readonly RealWork[] = [
     action: "used the real file system",
     remedy:
       "Reads such as readFile, stat and createReadStream are simulated, but writes, FileHandle and Dir aren't. Use a " +
-      `synchronous function, or a fake from sim.service().\n${COPIES_STAY_REAL}`,
+      `synchronous function, or a fake from sim.service().\n${SAVED_REFERENCE_REMEDY}`,
   },
   { types: /^(FSEVENTWRAP|STATWATCHER)$/, action: "used the real file system", remedy: USE_A_FAKE },
   { types: /^(GET\w+INFOREQWRAP|QUERYWRAP)$/, action: "looked up a real host", remedy: USE_A_FAKE },
@@ -62,7 +62,7 @@ const REAL_WORK: readonly RealWork[] = [
     // name.
     except: /Sync\b|OneShot|diffieHellman|capsulate/,
     action: "used Node's thread pool",
-    remedy: COPIES_STAY_REAL,
+    remedy: SAVED_REFERENCE_REMEDY,
   },
 ];
 
@@ -97,7 +97,7 @@ export function guardAgainstRealWork(isGuarded = (_: Incarnation): boolean => tr
 }
 
 function isExcepted({ except }: RealWork, frames: readonly string[]): boolean {
-  const caller = frames.findIndex(isOfProgram);
+  const caller = frames.findIndex(isApplicationFrame);
   return frames.slice(0, caller === -1 ? undefined : caller).some((frame) => except?.test(frame));
 }
 
@@ -114,11 +114,11 @@ function realWorkError(
   { action, remedy }: Refusal,
   frames: readonly string[],
 ): RealWorkError {
-  const callers = frames.filter(isOfProgram);
-  const caller = callerIn(frames);
-  const place = caller && placeOf(caller);
+  const callers = frames.filter(isApplicationFrame);
+  const caller = findCallerFrame(frames);
+  const location = caller && locationOf(caller);
   const subject = kind === "test" ? "the test" : `the ${kind} ${name}`;
-  const where = place === undefined ? "in a Node.js callback, whose caller is unknown" : `at ${place}`;
+  const where = location === undefined ? "in a Node.js callback, whose caller is unknown" : `at ${location}`;
   const error = new RealWorkError(`${subject} ${action} ${where}\n${remedy}`);
   error.stack = [String(error), ...(callers.length > 0 ? callers : frames)].join("\n");
   return error;

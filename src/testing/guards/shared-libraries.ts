@@ -5,12 +5,12 @@
 // repeated run has differed, these libraries therefore get real random bytes.
 import nodeCrypto from "node:crypto";
 import { currentIncarnation, outsideSimulation, type Patches } from "../../lab/engine/index.ts";
-import { fileOf, framesBelow, isOwnFile, packageOf } from "../frames.ts";
+import { fileOf, framesBelow, isKeelsonFile, packageOf } from "../frames.ts";
 
 /** This state is process-wide, like the state of the libraries themselves. */
 export const sharedLibraries = {
   /** The libraries that have requested random bytes during a run. */
-  drawing: new Set<string>(),
+  randomConsumers: new Set<string>(),
   /** The libraries that get real random bytes instead of seeded bytes. */
   unseeded: new Set<string>(),
 };
@@ -20,17 +20,17 @@ export const sharedLibraries = {
  * file.
  */
 export function observeSharedLibraries(patches: Patches, isCopied: (file: string) => boolean): void {
-  const observing = (original: (this: unknown, ...args: unknown[]) => unknown) =>
-    function draw(this: unknown, ...args: unknown[]): unknown {
+  const wrapRandom = (original: (this: unknown, ...args: unknown[]) => unknown) =>
+    function wrapper(this: unknown, ...args: unknown[]): unknown {
       const invoke = (): unknown => original.apply(this, args);
       if (currentIncarnation() === undefined || typeof args.at(-1) === "function") return invoke();
-      const file = fileOf(framesBelow(draw, 1)[0] ?? "");
-      const library = file === undefined || isOwnFile(file) || isCopied(file) ? undefined : packageOf(file);
+      const file = fileOf(framesBelow(wrapper, 1)[0] ?? "");
+      const library = file === undefined || isKeelsonFile(file) || isCopied(file) ? undefined : packageOf(file);
       if (library === undefined) return invoke();
-      sharedLibraries.drawing.add(library);
+      sharedLibraries.randomConsumers.add(library);
       return sharedLibraries.unseeded.has(library) ? outsideSimulation(invoke) : invoke();
     };
-  for (const name of ["getRandomValues", "randomUUID"] as const) patches.wrap(crypto, name, observing);
+  for (const name of ["getRandomValues", "randomUUID"] as const) patches.wrap(crypto, name, wrapRandom);
   for (const name of ["randomBytes", "randomFillSync", "randomUUID"] as const)
-    patches.wrap(nodeCrypto, name, observing);
+    patches.wrap(nodeCrypto, name, wrapRandom);
 }

@@ -76,13 +76,13 @@ function compileScript(source: string, file: string): CompiledScript {
   const mayImport = /\bimport\s*\(/.test(source);
   const edits = mayImport ? scan(parse(source, { ecmaVersion: "latest", sourceType: "commonjs" })).edits : [];
   const head = `function (${HOST}, exports, require, module, __filename, __dirname)`;
-  return { format: "commonjs", run: evaluate(`${head} {${edited(source, edits)}\n}`, file) };
+  return { format: "commonjs", run: evaluate(`${head} {${applyEdits(source, edits)}\n}`, file) };
 }
 
 function compileModule(source: string, file: string): CompiledModule {
   const program = parse(source, { ecmaVersion: "latest", sourceType: "module", preserveParens: true });
   const { edits, isAsync } = scan(program);
-  const body = edited(source, [...program.body.flatMap(editsOf), ...edits]);
+  const body = applyEdits(source, [...program.body.flatMap(editsOf), ...edits]);
   const getters = program.body.flatMap(exportsOf).map(([name, local]) => `[${JSON.stringify(name)}]: () => ${local}`);
   const head = `${isAsync ? "async " : ""}function* (${HOST}) { "use strict"; ${HOST}.export({${getters}}); yield;`;
   const bind = evaluate(`function (${HOST}) { with (${HOST}) return ${head}${body}\n} }`, file);
@@ -109,15 +109,15 @@ function urlInStacks(code: string, file: string): string {
 function scan(program: Program): { edits: Edit[]; isAsync: boolean } {
   const edits: Edit[] = [];
   let isAsync = false;
-  const awaits = (ancestors: readonly { type: string }[]): void => {
+  const noteAwait = (ancestors: readonly { type: string }[]): void => {
     isAsync ||= !ancestors.some(({ type }) => type.includes("Function"));
   };
   ancestor(program, {
     ImportExpression: ({ start }) => edits.push({ start, end: start + "import".length, text: `${HOST}.import` }),
     MetaProperty: ({ start, end, meta }) => meta.name === "import" && edits.push({ start, end, text: `${HOST}.meta` }),
-    AwaitExpression: (_node, _, ancestors) => awaits(ancestors),
-    ForOfStatement: (node, _, ancestors) => node.await && awaits(ancestors),
-    VariableDeclaration: ({ kind }, _, ancestors) => kind === "await using" && awaits(ancestors),
+    AwaitExpression: (_node, _, ancestors) => noteAwait(ancestors),
+    ForOfStatement: (node, _, ancestors) => node.await && noteAwait(ancestors),
+    VariableDeclaration: ({ kind }, _, ancestors) => kind === "await using" && noteAwait(ancestors),
   });
   return { edits, isAsync };
 }
@@ -189,7 +189,7 @@ function nameOf(node: Identifier | Literal): string {
   return node.type === "Identifier" ? node.name : String(node.value);
 }
 
-function edited(source: string, edits: readonly Edit[]): string {
+function applyEdits(source: string, edits: readonly Edit[]): string {
   let [result, from] = ["", 0];
   for (const { start, end, text } of edits.toSorted((one, other) => one.start - other.start)) {
     result += source.slice(from, start) + text + source.slice(start, end).replaceAll(/[^\n]/g, "");

@@ -8,7 +8,7 @@ import { loadedFiles } from "./loaded-files.ts";
 import type { ModuleFiles } from "./module-files.ts";
 import { realProcess } from "./node-module.ts";
 
-const NAMED_MAX = 3;
+const LISTED_MAX = 3;
 
 const { nextTick } = realProcess;
 
@@ -22,7 +22,7 @@ export async function warnOfCopies(files: ModuleFiles): Promise<void> {
 }
 
 /** Returns `report`, with a line on such modules if there are any. */
-export function mentioningCopies(report: Error, files: ModuleFiles): Error {
+export function withCopiesNote(report: Error, files: ModuleFiles): Error {
   const note = noteOnCopies(files);
   return note === undefined ? report : new Error(`${report.message}\nnote: ${note}`, { cause: report.cause });
 }
@@ -30,9 +30,9 @@ export function mentioningCopies(report: Error, files: ModuleFiles): Error {
 function noteOnCopies(files: ModuleFiles): string | undefined {
   const names = alsoLoadedByTest(files).map((file) => path.relative("", file));
   if (names.length === 0) return undefined;
-  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
+  const more = names.length > LISTED_MAX ? ` and ${names.length - LISTED_MAX} more` : "";
   return (
-    `the test has loaded ${names.slice(0, NAMED_MAX).join(", ")}${more}, but each app loads its own copy, ` +
+    `the test has loaded ${names.slice(0, LISTED_MAX).join(", ")}${more}, but each app loads its own copy, ` +
     "with separate variables and classes. If the test relies on them, observe the app through sim.service() or " +
     "sim.client() instead"
   );
@@ -40,11 +40,11 @@ function noteOnCopies(files: ModuleFiles): string | undefined {
 
 /** Packages don't count: the test runner and its loaders have loaded many that the test doesn't use. */
 function alsoLoadedByTest({ copied }: ModuleFiles): string[] {
-  const own = copied.filter((file) => packageOf(file) === undefined);
-  if (own.length === 0) return [];
+  const projectFiles = copied.filter((file) => packageOf(file) === undefined);
+  if (projectFiles.length === 0) return [];
   try {
     const loaded = loadedFiles();
-    return own.filter((file) => loaded.has(file));
+    return projectFiles.filter((file) => loaded.has(file));
   } catch (error) {
     warnOnce(
       "keelson/testing: cannot check whether apps copy a module that the test has loaded",

@@ -27,16 +27,16 @@ export function loadedFiles(): ReadonlySet<string> {
 /** Lists V8's scripts. The last is compiled here, and so identifies the calling context. */
 function compiledScripts(): readonly Script[] {
   const scripts: Script[] = [];
-  if (!hasLastingSession) debug(undefined);
+  if (!hasLastingSession) attachDebugger(undefined);
   hasLastingSession = true;
-  const session = debug((script) => scripts.push(script));
+  const session = attachDebugger((script) => scripts.push(script));
   new Function();
   session.disconnect();
   return scripts;
 }
 
 /** A session in the same thread reports all scripts before `post` returns. */
-function debug(onScript: ((script: Script) => void) | undefined): Session {
+function attachDebugger(onScript: ((script: Script) => void) | undefined): Session {
   const session = new (realProcess.getBuiltinModule("node:inspector").Session)();
   session.connect();
   if (onScript !== undefined) session.on("Debugger.scriptParsed", ({ params }) => onScript(params));

@@ -6,21 +6,21 @@ import * as client from "../../client/index.ts";
 import { warnOnce } from "../../client/internal/index.ts";
 import * as embedded from "../../embedded/index.ts";
 import { outsideSimulation } from "../../lab/engine/index.ts";
-import { isOwnFile } from "../frames.ts";
+import { isKeelsonFile } from "../frames.ts";
 import { type CompiledModule, type CompiledScript, compile } from "./compile.ts";
 import { NodeModule } from "./node-module.ts";
 import { NoCompilerError } from "./typescript.ts";
 
 /** A module that all apps share: Node's, Keelson's, or a native addon. */
-interface Shared {
+interface SharedModule {
   readonly format: "shared";
   readonly exports: object;
 }
 
-type Loaded = CompiledModule | CompiledScript | Shared;
+type LoadedModule = CompiledModule | CompiledScript | SharedModule;
 
 /** Apps must get the instrumented client, even if a test runner has loaded its own copy of Keelson. */
-const OWN_ENTRIES = new Map<string, object>([
+const KEELSON_ENTRIES = new Map<string, object>([
   ["keelson", client],
   ["keelson/embedded", embedded],
 ]);
@@ -28,7 +28,7 @@ const CONDITIONS = new Set(["node", "import", "module-sync", "node-addons"]);
 
 export class ModuleFiles {
   readonly #resolved = new Map<string, string>();
-  readonly #loaded = new Map<string, Loaded>();
+  readonly #loaded = new Map<string, LoadedModule>();
 
   /** The files of which apps get copies. */
   get copied(): string[] {
@@ -37,7 +37,7 @@ export class ModuleFiles {
 
   /** The path of a module, or the name of a built-in one. Throws as Node does if there is none. */
   resolve(specifier: string, { parent, by }: { readonly parent: string; readonly by: "import" | "require" }): string {
-    if (NodeModule.isBuiltin(specifier) || OWN_ENTRIES.has(specifier)) return specifier;
+    if (NodeModule.isBuiltin(specifier) || KEELSON_ENTRIES.has(specifier)) return specifier;
     const key = `${by}\0${parent}\0${specifier}`;
     const resolve = by === "import" ? resolveImport : resolveRequire;
     const file = this.#resolved.get(key) ?? outsideSimulation(() => resolve(specifier, parent));
@@ -45,7 +45,7 @@ export class ModuleFiles {
     return file;
   }
 
-  load(id: string): Loaded {
+  load(id: string): LoadedModule {
     const loaded = this.#loaded.get(id) ?? outsideSimulation(() => load(id));
     this.#loaded.set(id, loaded);
     return loaded;
@@ -70,14 +70,14 @@ function resolveImport(specifier: string, parent: string): string {
   }
 }
 
-function load(id: string): Loaded {
-  const exports = OWN_ENTRIES.get(id) ?? (NodeModule.isBuiltin(id) ? process.getBuiltinModule(id) : undefined);
+function load(id: string): LoadedModule {
+  const exports = KEELSON_ENTRIES.get(id) ?? (NodeModule.isBuiltin(id) ? process.getBuiltinModule(id) : undefined);
   if (exports !== undefined) return { format: "shared", exports };
-  if (isOwnFile(id) || id.endsWith(".node")) return shared(id);
+  if (isKeelsonFile(id) || id.endsWith(".node")) return loadShared(id);
   try {
     return compile(id);
   } catch (error) {
-    const loaded = sharedInstead(id, error);
+    const loaded = fallBackToShared(id, error);
     warnOnce(
       `keelson/testing: all apps share ${id} and its imports`,
       () => `, because it can't be copied: ${messageOf(error)}`,
@@ -86,15 +86,15 @@ function load(id: string): Loaded {
   }
 }
 
-function shared(file: string): Shared {
+function loadShared(file: string): SharedModule {
   return { format: "shared", exports: NodeModule.createRequire(file)(file) };
 }
 
 /** Falls back to the test's own loader for a file that could not be compiled. Throws if that fails too. */
-function sharedInstead(file: string, ofCompile: unknown): Shared {
+function fallBackToShared(file: string, compileError: unknown): SharedModule {
   try {
-    return shared(file);
+    return loadShared(file);
   } catch (error) {
-    throw ofCompile instanceof NoCompilerError ? ofCompile : error;
+    throw compileError instanceof NoCompilerError ? compileError : error;
   }
 }

@@ -55,12 +55,12 @@ export class ModuleRegistry {
     if (known !== undefined) return known;
     const loaded = this.#files.load(id);
     if (loaded.format === "module") return this.#link(id, loaded);
-    const instance = loaded.format === "shared" ? sharedInstance(loaded.exports) : this.#script(id, loaded);
+    const instance = loaded.format === "shared" ? sharedInstance(loaded.exports) : this.#instantiateScript(id, loaded);
     this.#instances.set(id, instance);
     return instance;
   }
 
-  #script(file: string, { run }: CompiledScript): Instance {
+  #instantiateScript(file: string, { run }: CompiledScript): Instance {
     const namespace = newNamespace();
     const require = (specifier: string): unknown => this.require(specifier, file);
     const folder = path.dirname(file);
@@ -94,7 +94,7 @@ export class ModuleRegistry {
       exportStars(); // CommonJS export names are known only after evaluation
       return pending.length > 0 || isAsync ? Promise.all(pending).then(() => body.next()) : void body.next();
     });
-    const instance = { namespace, evaluate, exports: () => requiredOf(namespace) };
+    const instance = { namespace, evaluate, exports: () => requireResult(namespace) };
     this.#instances.set(file, instance); // before its imports, which may lead back to it
     try {
       linked = dependencies.map((each) => ({ ...each, source: this.#instance(this.#resolve(each.specifier, file)) }));
@@ -144,7 +144,7 @@ function newNamespace(): Namespace {
 }
 
 /** Returns the value that Node's `require` would return for an ES module. */
-function requiredOf(namespace: Namespace): unknown {
+function requireResult(namespace: Namespace): unknown {
   if ("module.exports" in namespace) return namespace["module.exports"];
   if ("default" in namespace && !("__esModule" in namespace))
     Object.defineProperty(namespace, "__esModule", { value: true });
@@ -152,9 +152,9 @@ function requiredOf(namespace: Namespace): unknown {
 }
 
 function forward(target: object, source: object, names: Dependency["imports"]): void {
-  for (const [here, there] of names)
-    Object.defineProperty(target, here, {
-      get: () => (there === "*" ? source : Reflect.get(source, there)),
+  for (const [localName, sourceName] of names)
+    Object.defineProperty(target, localName, {
+      get: () => (sourceName === "*" ? source : Reflect.get(source, sourceName)),
       enumerable: true,
     });
 }

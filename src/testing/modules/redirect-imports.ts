@@ -6,7 +6,7 @@
 import { fileURLToPath } from "node:url";
 import { warnOnce } from "../../client/internal/index.ts";
 import type { Patches } from "../../lab/engine/index.ts";
-import { isOwnFile, packageOf } from "../frames.ts";
+import { isKeelsonFile, packageOf } from "../frames.ts";
 import type { ModuleRegistry } from "./module-registry.ts";
 import { NodeModule } from "./node-module.ts";
 
@@ -18,7 +18,9 @@ export function redirectImports(patches: Patches, current: () => ModuleRegistry 
   // When a shared library lazily loads one of its own files, it must get the shared instance.
   const isRedirected = (parent: string): boolean => {
     const registry = current();
-    return registry !== undefined && (registry.has(parent) || (!isOwnFile(parent) && packageOf(parent) === undefined));
+    return (
+      registry !== undefined && (registry.has(parent) || (!isKeelsonFile(parent) && packageOf(parent) === undefined))
+    );
   };
   patches.wrap(
     NodeModule.prototype,
@@ -39,7 +41,7 @@ export function redirectImports(patches: Patches, current: () => ModuleRegistry 
       // The mocks of node:test have a query, and no file of their own.
       const isFile = resolved.url.startsWith("file:") && !resolved.url.includes("?node-test-mock");
       if (!isFile || !parentURL.startsWith("file:") || [...conditions].includes("require")) return resolved;
-      if (!isRedirected(fileURLToPath(parentURL)) || isOwnFile(fileURLToPath(resolved.url))) return resolved;
+      if (!isRedirected(fileURLToPath(parentURL)) || isKeelsonFile(fileURLToPath(resolved.url))) return resolved;
       return { url: resolved.url.replace(/(#.*)?$/, STUB), format: "module", importAttributes: {} };
     },
     load(url, context, next) {

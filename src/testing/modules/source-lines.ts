@@ -11,7 +11,7 @@ export interface Output {
 }
 
 /** A token of the output. */
-interface Piece extends Pick<Token, "start" | "end"> {
+interface OutputToken extends Pick<Token, "start" | "end"> {
   text: string;
   /** Its line in the source, from 0. */
   readonly line: number;
@@ -25,8 +25,8 @@ const NO_BREAK_BEFORE = /^(=>|\+\+|--)$/;
 
 /** Moves each token to its source line. Compilers emit all semicolons, so the existing line breaks can be dropped. */
 export function onSourceLines(output: Output): string {
-  const pieces = piecesOf(output);
-  const inOrder = longestAscent(pieces.map(({ line }) => line));
+  const pieces = tokenize(output);
+  const inOrder = longestNonDecreasing(pieces.map(({ line }) => line));
   let [result, line] = ["", 0];
   for (const [at, piece] of pieces.entries()) {
     const breaks = inOrder.has(at) && mayBreak(pieces[at - 1], piece) ? Math.max(0, piece.line - line) : 0;
@@ -36,12 +36,12 @@ export function onSourceLines(output: Output): string {
   return result;
 }
 
-function mayBreak(before: Piece | undefined, after: Piece): boolean {
+function mayBreak(before: OutputToken | undefined, after: OutputToken): boolean {
   if (before?.isTemplateText || after.isTemplateText) return false;
   return !NO_BREAK_AFTER.test(before?.text ?? "") && !NO_BREAK_BEFORE.test(after.text);
 }
 
-function piecesOf({ code, map }: Output): Piece[] {
+function tokenize({ code, map }: Output): OutputToken[] {
   const tokens: Token[] = [];
   const program = parse(code, { ecmaVersion: "latest", sourceType: "module", locations: true, onToken: tokens });
   const sourceMap = new NodeModule.SourceMap(JSON.parse(map));
@@ -66,7 +66,7 @@ function piecesOf({ code, map }: Output): Piece[] {
 
 /** esbuild moves a constructor with parameter properties to the top of its class. */
 function putConstructorBack(
-  pieces: Piece[],
+  pieces: OutputToken[],
   { body: [first, ...others] }: ClassBody,
   lineOf: (node: Node) => number,
 ): void {
@@ -79,7 +79,7 @@ function putConstructorBack(
 }
 
 /** esbuild drops the parentheses that let a value begin on the line after its `return`. */
-function parenthesize(pieces: readonly Piece[], statement: Node): void {
+function parenthesize(pieces: readonly OutputToken[], statement: Node): void {
   for (const piece of pieces) {
     if (piece.start === statement.start) piece.text = "return (";
     if (piece.end === statement.end) piece.text = ");";
@@ -91,14 +91,14 @@ function parenthesize(pieces: readonly Piece[], statement: Node): void {
  * parameter property, to the top of its class. In the lines [1, 9, 2, 3, 9], the first 9 is moved code. Honouring it
  * would push the tokens of lines 2 and 3 down to line 9.
  */
-function longestAscent(lines: readonly number[]): Set<number> {
-  type Ascent = { readonly at: number; readonly line: number; readonly before: Ascent | undefined };
-  const byLength: Ascent[] = [];
+function longestNonDecreasing(lines: readonly number[]): Set<number> {
+  type Subsequence = { readonly at: number; readonly line: number; readonly before: Subsequence | undefined };
+  const byLength: Subsequence[] = [];
   for (const [at, line] of lines.entries()) {
-    const length = countWhile(byLength, (ascent) => ascent.line <= line);
+    const length = countWhile(byLength, (sequence) => sequence.line <= line);
     byLength[length] = { at, line, before: byLength[length - 1] };
   }
   const indexes = new Set<number>();
-  for (let ascent = byLength.at(-1); ascent !== undefined; ascent = ascent.before) indexes.add(ascent.at);
+  for (let sequence = byLength.at(-1); sequence !== undefined; sequence = sequence.before) indexes.add(sequence.at);
   return indexes;
 }

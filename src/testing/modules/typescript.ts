@@ -14,7 +14,7 @@ export class NoCompilerError extends Error {
 }
 
 /** Lets a field initializer use a parameter property, as many projects allow. */
-const FIELDS = { useDefineForClassFields: false };
+const CLASS_FIELD_OPTIONS = { useDefineForClassFields: false };
 
 /** Converts TypeScript source to JavaScript. Like Node, it ignores tsconfig.json. */
 export function javaScriptOf(source: string, file: string): string {
@@ -22,7 +22,7 @@ export function javaScriptOf(source: string, file: string): string {
     return withoutTypes(source);
   } catch (error) {
     if (Object(error).code !== "ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX") throw error;
-    const output = byTypeScript(source) ?? byEsbuild(source, file);
+    const output = compileWithTypeScript(source) ?? compileWithEsbuild(source, file);
     if (output !== undefined) return onSourceLines(output);
     throw new NoCompilerError(
       `cannot load ${file} without a compiler: ${messageOf(error)}. Install esbuild, or typescript before version 7, ` +
@@ -43,27 +43,27 @@ function withoutTypes(source: string): string {
 }
 
 /** Compiles with the project's TypeScript, if possible. TypeScript 7 has no `transpileModule`. */
-function byTypeScript(source: string): Output | undefined {
-  const compiler = installed<{
+function compileWithTypeScript(source: string): Output | undefined {
+  const compiler = requireIfInstalled<{
     transpileModule(source: string, options: object): { outputText: string; sourceMapText: string };
   }>("typescript");
-  const compilerOptions = { target: "esnext", module: "preserve", sourceMap: true, ...FIELDS };
+  const compilerOptions = { target: "esnext", module: "preserve", sourceMap: true, ...CLASS_FIELD_OPTIONS };
   const output = compiler?.transpileModule?.(source, { compilerOptions });
   return output && { code: output.outputText, map: output.sourceMapText };
 }
 
-function byEsbuild(source: string, file: string): Output | undefined {
-  const compiler = installed<{ transformSync(source: string, options: object): Output }>("esbuild");
+function compileWithEsbuild(source: string, file: string): Output | undefined {
+  const compiler = requireIfInstalled<{ transformSync(source: string, options: object): Output }>("esbuild");
   return compiler?.transformSync?.(source, {
     loader: "ts",
     sourcefile: file,
     sourcemap: "external",
-    tsconfigRaw: { compilerOptions: FIELDS },
+    tsconfigRaw: { compilerOptions: CLASS_FIELD_OPTIONS },
   });
 }
 
 /** Loads a package from the working directory. Returns undefined if it is not installed. */
-function installed<Exports>(name: string): Partial<Exports> | undefined {
+function requireIfInstalled<Exports>(name: string): Partial<Exports> | undefined {
   const require = NodeModule.createRequire(realProcess.cwd() + path.sep);
   try {
     require.resolve(name);

@@ -20,7 +20,7 @@ import {
 import type { AppContext, AppOptions, ExtendedSimulation } from "../../lab/engine/simulation/index.ts";
 import type { CallLog } from "../calls/call-log.ts";
 import type { Step } from "../calls/step.ts";
-import { framesBelow, siteIn } from "../frames.ts";
+import { findCallSite, framesBelow } from "../frames.ts";
 import { RealWorkError } from "../guards/real-work.ts";
 import type { ModuleFiles } from "../modules/module-files.ts";
 import { ModuleRegistry } from "../modules/module-registry.ts";
@@ -28,7 +28,7 @@ import { warnOfSharedImports } from "../modules/redirect-imports.ts";
 import { MissingMethods } from "./missing-methods.ts";
 import { routeListeners, Signals } from "./signals.ts";
 
-interface Life {
+interface AppState {
   readonly modules: ModuleRegistry;
   /** The app's `process.env` and `process.argv`, or undefined to use the test's. */
   readonly env: NodeJS.ProcessEnv | undefined;
@@ -62,7 +62,7 @@ export class Apps {
   readonly #run: SeedRun;
   readonly #log: CallLog;
   readonly #files: ModuleFiles;
-  readonly #lives = new WeakMap<Incarnation, Life>();
+  readonly #states = new WeakMap<Incarnation, AppState>();
 
   constructor(run: SeedRun, log: CallLog, files: ModuleFiles) {
     this.#run = run;
@@ -71,9 +71,9 @@ export class Apps {
   }
 
   /** The state of the calling app, or undefined if the caller is not an app. */
-  get life(): Life | undefined {
+  get currentApp(): AppState | undefined {
     const incarnation = currentIncarnation();
-    return incarnation && this.#lives.get(incarnation);
+    return incarnation && this.#states.get(incarnation);
   }
 
   start(name: string, main: Parameters<ExtendedSimulation["app"]>[1], { restart, env }: AppOptions = {}): void {
@@ -90,7 +90,7 @@ export class Apps {
       };
       incarnation.supervise = (error) => this.#supervise(incarnation, error);
       const modules = new ModuleRegistry(this.#files, entry);
-      this.#lives.set(incarnation, {
+      this.#states.set(incarnation, {
         signals: new Signals({ isVirtual: entry !== "", isOwn: (file) => modules.has(file) }),
         modules,
         env: env || entry ? { ...process.env, ...env } : undefined,
@@ -104,7 +104,7 @@ export class Apps {
   }
 
   /** Finds the app to stop. Throws RangeError if there is no such app. */
-  named(name: string): VirtualProcess {
+  findApp(name: string): VirtualProcess {
     const apps = this.#run.processes.filter(({ kind }) => kind === "app");
     const app = apps.find((each) => each.name === name);
     if (app !== undefined) return app;
@@ -113,7 +113,7 @@ export class Apps {
   }
 
   isStopping(app: Incarnation): boolean {
-    return this.#lives.get(app)?.abortReasons !== undefined;
+    return this.#states.get(app)?.abortReasons !== undefined;
   }
 
   /**
@@ -121,7 +121,7 @@ export class Apps {
    * another crash. A handler in a shared module might set a flag that stops every other app, restart and seed.
    */
   shouldStopByDefault(app: Incarnation): boolean {
-    const signals = this.#lives.get(app)?.signals;
+    const signals = this.#states.get(app)?.signals;
     if (signals?.handles("SIGTERM") !== true) return false;
     const { sharedFile } = signals;
     if (sharedFile !== undefined)
@@ -151,12 +151,12 @@ export class Apps {
     queue.after(graceMs, () => exit({ text: "hasn't called process.exit in its grace period, and is killed" }));
     // Deliver the signal as a separate event, so that it never interrupts running code.
     incarnation.after(0, () => {
-      const life = this.#lives.get(incarnation);
-      if (life === undefined) return exit({ text: "is killed by SIGTERM while it starts" });
-      life.exit = exit;
-      life.isStopUnlisted = !isListed;
-      life.abortReasons ??= new Set();
-      raise(life, "SIGTERM");
+      const state = this.#states.get(incarnation);
+      if (state === undefined) return exit({ text: "is killed by SIGTERM while it starts" });
+      state.exit = exit;
+      state.isStopUnlisted = !isListed;
+      state.abortReasons ??= new Set();
+      raise(state, "SIGTERM");
     });
   }
 
@@ -164,25 +164,25 @@ export class Apps {
   replaceProcess(patches: Patches): void {
     for (const name of ["env", "argv"] as const) {
       let real = process[name];
-      patches.define(process, name, { get: () => this.life?.[name] ?? real, set: (next) => (real = next) });
+      patches.define(process, name, { get: () => this.currentApp?.[name] ?? real, set: (next) => (real = next) });
     }
     patches.wrap(process, "exit", (original) => {
       const exit = (code: unknown): unknown => {
         if (currentIncarnation()?.isDead) return undefined; // a loop that catches the error would never end
-        this.life?.exit?.({ text: `exits with status ${code ?? 0}`, site: siteIn(framesBelow(exit)) });
+        this.currentApp?.exit?.({ text: `exits with status ${code ?? 0}`, site: findCallSite(framesBelow(exit)) });
         return original(code); // throws, so that the caller doesn't go on
       };
       return exit;
     });
     // Many handlers end by sending the signal to their own process, which is the test's.
     patches.wrap(process, "kill", (original) => (pid, signal = "SIGTERM") => {
-      const { life } = this;
-      if (life?.abortReasons === undefined || pid !== process.pid || signal === 0)
+      const { currentApp } = this;
+      if (currentApp?.abortReasons === undefined || pid !== process.pid || signal === 0)
         return original.call(process, pid, signal);
-      currentIncarnation()?.after(0, () => raise(life, signalName(signal)));
+      currentIncarnation()?.after(0, () => raise(currentApp, signalName(signal)));
       return true;
     });
-    const noteAbort = (reason: unknown): unknown => this.life?.abortReasons?.add(reason);
+    const noteAbort = (reason: unknown): unknown => this.currentApp?.abortReasons?.add(reason);
     patches.wrap(
       AbortController.prototype,
       "abort",
@@ -192,12 +192,12 @@ export class Apps {
           noteAbort((this as AbortController).signal.reason);
         },
     );
-    routeListeners(patches, () => this.life?.signals);
+    routeListeners(patches, () => this.currentApp?.signals);
   }
 
   /** Exits the app on an error that a correct application may leave uncaught. Any other error fails the seed. */
   #supervise(app: Incarnation, error: unknown): void {
-    const { exit, abortReasons, isStopUnlisted } = this.#lives.get(app) ?? {};
+    const { exit, abortReasons, isStopUnlisted } = this.#states.get(app) ?? {};
     const isRealShutdown = abortReasons !== undefined && error instanceof RealWorkError;
     const isUntestable = isRealShutdown || (isStopUnlisted && this.missingMethods.explains(app, error));
     if (isUntestable)
@@ -210,11 +210,11 @@ export class Apps {
   }
 
   async #runEntry(file: string, context: AppContext): Promise<void> {
-    const { life } = this;
-    assert(life !== undefined, "an entry file runs in its app");
+    const { currentApp } = this;
+    assert(currentApp !== undefined, "an entry file runs in its app");
     if (this.#files.load(file).format === "shared")
       throw new Error(`cannot run ${file} as an app; use JavaScript, or TypeScript that Node runs without a loader`);
-    const { default: exported } = await life.modules.import(file);
+    const { default: exported } = await currentApp.modules.import(file);
     const main = Object(exported).__esModule ? Object(exported).default : exported;
     // Classes and Express applications are functions, too.
     if (typeof main === "function" && !("listen" in main) && !/^class\b/.test(String(main))) await main(context);
@@ -236,7 +236,7 @@ function entryFile(app: string, given: string | URL): string {
 }
 
 /** Delivers a signal. As in Node, a signal without a handler terminates the process. */
-function raise({ signals, exit }: Life, signal: string): void {
+function raise({ signals, exit }: AppState, signal: string): void {
   if (!signals.deliver(signal)) exit?.({ text: `is killed by ${signal}, for which it has no handler` });
 }
 
@@ -249,10 +249,11 @@ function signalName(signal: unknown): string {
  * failed".
  */
 function isExpected(error: unknown, abortReasons: ReadonlySet<unknown> | undefined): boolean {
-  const { name, message, cause, error: ofDisposal, suppressed } = Object(error);
+  const { name, message, cause, error: disposalError, suppressed } = Object(error);
   // An application may pass the error from a bug as an abort reason, and that must still fail the test.
   if (abortReasons?.has(error) && !/^(Assertion|Type|Reference)Error$/.test(name)) return true;
-  if (name === "SuppressedError") return isExpected(ofDisposal, abortReasons) && isExpected(suppressed, abortReasons);
+  if (name === "SuppressedError")
+    return isExpected(disposalError, abortReasons) && isExpected(suppressed, abortReasons);
   if (name === "AbortError") return isExpected(cause, abortReasons);
   return (
     error instanceof RpcError ||

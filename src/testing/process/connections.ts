@@ -10,9 +10,9 @@ export class Connections implements Environment {
   readonly #run: SeedRun;
   readonly #log: CallLog;
   readonly #random: Prng;
-  readonly #open = new Set<VirtualSocket>();
+  readonly #sockets = new Set<VirtualSocket>();
   /** The apps that are reading from the lagging member. The other members refuse connections from these apps. */
-  readonly #readers = new Set<Incarnation>();
+  readonly #staleReaders = new Set<Incarnation>();
 
   constructor(run: SeedRun, log: CallLog) {
     this.#run = run;
@@ -33,7 +33,7 @@ export class Connections implements Environment {
 
   sending(socket: unknown, path: string): void {
     if (!(socket instanceof VirtualSocket) || socket.peer === undefined) return;
-    const wire = { forth: socket.outbound, back: socket.peer.outbound, reset: () => reset(socket) };
+    const wire = { toServer: socket.outbound, toClient: socket.peer.outbound, reset: () => reset(socket) };
     this.#log.sending(wire, path.slice(path.lastIndexOf("/") + 1));
   }
 
@@ -43,7 +43,7 @@ export class Connections implements Environment {
    */
   followerFor(app: Incarnation): string | undefined {
     const followers = this.#run.members.filter((name) => name !== this.#run.leader);
-    return followers.find((name) => this.#uses(app, name) !== this.#log.hasSerializableReads) ?? followers[0];
+    return followers.find((name) => this.#isConnectedTo(app, name) !== this.#log.hasSerializableReads) ?? followers[0];
   }
 
   resetAll(app: Incarnation): void {
@@ -55,14 +55,14 @@ export class Connections implements Environment {
    */
   async readStale<Result>(caller: Incarnation, read: () => Promise<Result>): Promise<Result> {
     const { lagging } = this;
-    if (lagging === undefined || caller.kind !== "app" || this.#readers.has(caller)) return await read();
-    if (this.#uses(caller, lagging) || this.#random.chance(0.5)) return await read();
-    this.#readers.add(caller);
+    if (lagging === undefined || caller.kind !== "app" || this.#staleReaders.has(caller)) return await read();
+    if (this.#isConnectedTo(caller, lagging) || this.#random.chance(0.5)) return await read();
+    this.#staleReaders.add(caller);
     this.resetAll(caller);
     try {
       return await read();
     } finally {
-      this.#readers.delete(caller);
+      this.#staleReaders.delete(caller);
       if (this.lagging !== undefined) this.resetAll(caller);
       await new Promise<void>((resolve) => caller.nextTurn(resolve)); // lets the client notice
     }
@@ -70,19 +70,19 @@ export class Connections implements Environment {
 
   #connect(caller: Incarnation, host: string): VirtualSocket {
     const isSteered = this.lagging !== undefined && caller.kind === "app";
-    const isRefused = isSteered && this.#readers.has(caller) !== (host === this.lagging);
+    const isRefused = isSteered && this.#staleReaders.has(caller) !== (host === this.lagging);
     const socket = this.#run.connect(caller, host, isRefused ? "refuses" : undefined);
-    this.#open.add(socket);
-    socket.atRelease(() => this.#open.delete(socket));
+    this.#sockets.add(socket);
+    socket.onRelease(() => this.#sockets.delete(socket));
     return socket;
   }
 
-  #uses(app: Incarnation, member: string): boolean {
+  #isConnectedTo(app: Incarnation, member: string): boolean {
     return this.#socketsOf(app).some(({ remoteAddress }) => remoteAddress === member);
   }
 
   #socketsOf(app: Incarnation): VirtualSocket[] {
-    return [...this.#open].filter(({ incarnation }) => incarnation === app);
+    return [...this.#sockets].filter(({ incarnation }) => incarnation === app);
   }
 }
 

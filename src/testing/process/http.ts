@@ -16,7 +16,7 @@ import {
 } from "../../lab/engine/index.ts";
 import type { CallLog } from "../calls/call-log.ts";
 import { valueText } from "../calls/call-text.ts";
-import { framesBelow, siteIn } from "../frames.ts";
+import { findCallSite, framesBelow } from "../frames.ts";
 import { refuse, usesRealNetwork } from "../guards/real-network.ts";
 
 /** The body is in Latin-1, which keeps all bytes. */
@@ -80,30 +80,32 @@ export class VirtualHttp {
     );
   }
 
-  async #fetch(caller: Incarnation, given: Request, frames: readonly string[]): Promise<Response> {
-    const { method, url } = given;
+  async #fetch(caller: Incarnation, fetchRequest: Request, frames: readonly string[]): Promise<Response> {
+    const { method, url } = fetchRequest;
     const { hostname, port } = new URL(url);
-    const own = /^(localhost|127\.0\.0\.1)$/.test(hostname) ? `${caller.name.toLowerCase()}:${port || 80}` : "";
+    const localAddress = /^(localhost|127\.0\.0\.1)$/.test(hostname)
+      ? `${caller.name.toLowerCase()}:${port || 80}`
+      : "";
     const find = (): Host | undefined =>
-      this.#hosts.get(own) ?? this.#hosts.get(`${hostname}:${port || 80}`) ?? this.#hosts.get(hostname);
+      this.#hosts.get(localAddress) ?? this.#hosts.get(`${hostname}:${port || 80}`) ?? this.#hosts.get(hostname);
     const isApp = this.#run.processes.some(({ name, kind }) => kind === "app" && name.toLowerCase() === hostname);
     if (find() === undefined && !isApp)
       refuse(caller, frames, `Handle it with sim.service("${hostname}", { fetch: (request) => new Response() }).`);
 
-    const request = { method, url, ...(await messageOf(given)) };
+    const request = { method, url, ...(await messageOf(fetchRequest)) };
     const invoke = async (): Promise<HttpResponse> => {
       const host = find();
       if (host)
         return await host.calls.call(caller, {
           name: "fetch",
           request,
-          signal: given.signal,
+          signal: fetchRequest.signal,
           execute: () => host.answer(request),
         });
       await this.#run.sleep(1);
       throw new ConnectionError("connect", "ECONNREFUSED");
     };
-    const call = { method: "fetch", site: siteIn(frames), text: `${method} ${url}${bodyText(request)}` };
+    const call = { method: "fetch", site: findCallSite(frames), text: `${method} ${url}${bodyText(request)}` };
     try {
       const { body, ...init } = await this.#log.call(caller, call, {
         invoke,
@@ -111,7 +113,7 @@ export class VirtualHttp {
       });
       return Object.defineProperty(new Response(bytesOf(body), init), "url", { value: url });
     } catch (cause) {
-      throw given.signal.aborted ? given.signal.reason : new TypeError("fetch failed", { cause });
+      throw fetchRequest.signal.aborted ? fetchRequest.signal.reason : new TypeError("fetch failed", { cause });
     }
   }
 
@@ -124,7 +126,10 @@ export class VirtualHttp {
       owner.nextTurn(() => server.emit("error", error));
       return server;
     }
-    this.#hosts.set(address, { calls: this.#callsTo(owner, true), answer: (request) => ask(server, owner, request) });
+    this.#hosts.set(address, {
+      calls: this.#callsTo(owner, true),
+      answer: (request) => sendToServer(server, owner, request),
+    });
     // Node's methods, such as `address` and `close`, work on this handle.
     const _handle = {
       getsockname: (out: object) => void Object.assign(out, { address: "127.0.0.1", family: "IPv4", port }),
@@ -133,7 +138,7 @@ export class VirtualHttp {
       unref: () => undefined,
     };
     Object.assign(server, { _handle });
-    owner.atDeath(() => owner.contain(() => server.removeAllListeners("close").close()));
+    owner.onDeath(() => owner.runInContext(() => server.removeAllListeners("close").close()));
     const listener = args.at(-1);
     if (typeof listener === "function") server.once("listening", listener as () => void);
     owner.nextTurn(() => server.listening && server.emit("listening"));
@@ -146,28 +151,38 @@ export class VirtualHttp {
 }
 
 /** Passes a request to a server of the calling process, over a connection in memory. */
-async function ask(
+async function sendToServer(
   server: http.Server,
   owner: Incarnation,
   { url, method, headers, body }: HttpRequest,
 ): Promise<HttpResponse> {
-  const [near, far] = duplexPair();
-  const close = (): void => owner.contain(() => void [near.destroy(), far.destroy()]);
-  const forgetDeath = owner.atDeath(close);
+  const [clientEnd, serverEnd] = duplexPair();
+  const close = (): void => owner.runInContext(() => void [clientEnd.destroy(), serverEnd.destroy()]);
+  const forgetDeath = owner.onDeath(close);
   // `server.close` waits for the connections that it counts.
-  const counted = Object(server);
-  counted._connections++;
-  far.on("close", () => {
-    near.push(null);
-    counted._connections--;
-    if (!owner.isDead) counted._emitCloseIfDrained();
+  const serverInternals = Object(server);
+  serverInternals._connections++;
+  serverEnd.on("close", () => {
+    clientEnd.push(null);
+    serverInternals._connections--;
+    if (!owner.isDead) serverInternals._emitCloseIfDrained();
   });
-  const same = (): Duplex => far;
+  const chainableNoop = (): Duplex => serverEnd;
   server.emit(
     "connection",
-    Object.assign(far, { remoteAddress: "127.0.0.1", setTimeout: same, setNoDelay: same, setKeepAlive: same }),
+    Object.assign(serverEnd, {
+      remoteAddress: "127.0.0.1",
+      setTimeout: chainableNoop,
+      setNoDelay: chainableNoop,
+      setKeepAlive: chainableNoop,
+    }),
   );
-  const options = { method, headers: Object.fromEntries(headers), protocol: "http:", createConnection: () => near };
+  const options = {
+    method,
+    headers: Object.fromEntries(headers),
+    protocol: "http:",
+    createConnection: () => clientEnd,
+  };
   try {
     const request = new http.ClientRequest({ ...urlParts(url), ...options }).on("error", () => undefined);
     if (body !== "") request.setHeader("content-length", body.length);

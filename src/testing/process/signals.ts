@@ -3,7 +3,7 @@
 import { EventEmitter } from "node:events";
 import { constants } from "node:os";
 import { currentIncarnation, type Patches } from "../../lab/engine/index.ts";
-import { callerIn, fileOf, framesBelow } from "../frames.ts";
+import { fileOf, findCallerFrame, framesBelow } from "../frames.ts";
 
 interface SignalOptions {
   /**
@@ -15,8 +15,8 @@ interface SignalOptions {
   isOwn(file: string): boolean;
 }
 
-const ADDING = ["on", "addListener", "prependListener"] as const;
-const REMOVING = ["off", "removeListener", "removeAllListeners"] as const;
+const ADD_METHODS = ["on", "addListener", "prependListener"] as const;
+const REMOVE_METHODS = ["off", "removeListener", "removeAllListeners"] as const;
 const QUERIES = ["listeners", "rawListeners", "listenerCount"] as const;
 
 /** The signal handlers of one app process. */
@@ -43,7 +43,7 @@ export class Signals {
 /** `current` returns the handlers of the calling app. `once` needs no wrapper: it calls `on` and `removeListener`. */
 export function routeListeners(patches: Patches, current: () => Signals | undefined): void {
   const signalsFor = (event: unknown): Signals | undefined => (String(event).startsWith("SIG") ? current() : undefined);
-  for (const method of ADDING)
+  for (const method of ADD_METHODS)
     patches.wrap(process, method, (original) => {
       const add = (event: unknown, listener: unknown): unknown => {
         const app = currentIncarnation();
@@ -53,15 +53,15 @@ export function routeListeners(patches: Patches, current: () => Signals | undefi
         signals?.handlers[method](String(event), listener as () => void);
         if (signals?.options.isVirtual) return process;
         if (signals !== undefined && event === "SIGTERM") {
-          const file = fileOf(callerIn(framesBelow(add)) ?? "");
+          const file = fileOf(findCallerFrame(framesBelow(add)) ?? "");
           if (file !== undefined && !signals.options.isOwn(file)) signals.sharedFile = file;
         }
-        app.atDeath(() => process.off(event as string, listener as () => void));
+        app.onDeath(() => process.off(event as string, listener as () => void));
         return original.call(process, event, listener);
       };
       return add;
     });
-  for (const method of REMOVING)
+  for (const method of REMOVE_METHODS)
     patches.wrap(process, method, (original) => (...args) => {
       const signals = signalsFor(args[0]);
       if (signals !== undefined) Reflect.apply(signals.handlers[method], signals.handlers, args);

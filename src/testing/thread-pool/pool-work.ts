@@ -20,9 +20,9 @@ interface Call {
   readonly receiver: object;
   readonly args: readonly unknown[];
   /** Calls the function with the suffix "Sync", or else the function itself, which blocks if it gets no callback. */
-  readonly block: (...args: unknown[]) => unknown;
+  readonly callSync: (...args: unknown[]) => unknown;
   /** Calls Node's original function. */
-  readonly real: () => unknown;
+  readonly callOriginal: () => unknown;
 }
 
 interface Row {
@@ -96,32 +96,32 @@ export function simulatePoolWork(patches: Patches): void {
       (original) =>
         function (...args) {
           const caller = currentIncarnation();
-          const real = (): unknown => original.apply(this, args);
+          const callOriginal = (): unknown => original.apply(this, args);
           // A mock takes precedence. The exception is `close`, which graceful-fs replaces but must match the simulated
           // `open`.
           const isReplaced = original !== found || Reflect.get(original, "mock") !== undefined;
           const isMocked = isReplaced && !(name === "close" && openFiles.has(args[0]));
-          if (caller === undefined || caller.kind === "member" || isMocked) return real();
-          const block = (...given: unknown[]): unknown => sync.apply(this, given);
-          return simulate({ caller, name, receiver: Object(this), args, block, real });
+          if (caller === undefined || caller.kind === "member" || isMocked) return callOriginal();
+          const callSync = (...given: unknown[]): unknown => sync.apply(this, given);
+          return simulate({ caller, name, receiver: Object(this), args, callSync, callOriginal });
         },
     );
   patches.wrap(fs, "closeSync", (original) => (fd) => {
-    forget(fd);
+    untrackFile(fd);
     return original(fd);
   });
 }
 
 /** Delivers an event that keeps the stores of the program's own AsyncLocalStorage. */
-function later(caller: Incarnation, act: () => void): void {
+function deliverLater(caller: Incarnation, act: () => void): void {
   caller.after(WORK_MS, AsyncResource.bind(act));
 }
 
 /** `work` returns the arguments of the callback that follow the error. */
-function withCallback(call: Call, work = (...args: unknown[]): unknown[] => [call.block(...args)]): unknown {
-  const { caller, args, real } = call;
+function withCallback(call: Call, work = (...args: unknown[]): unknown[] => [call.callSync(...args)]): unknown {
+  const { caller, args, callOriginal } = call;
   const done = args.at(-1);
-  if (typeof done !== "function" || isLeftToNode(args)) return real();
+  if (typeof done !== "function" || isLeftToNode(args)) return callOriginal();
   let outcome: unknown[];
   try {
     outcome = [null, ...work(...args.slice(0, -1))];
@@ -129,17 +129,17 @@ function withCallback(call: Call, work = (...args: unknown[]): unknown[] => [cal
     if (/^(Type|Range)Error$/.test(Object(error).name)) throw error; // as Node does for an invalid argument
     outcome = [error];
   }
-  return later(caller, () => done(...outcome));
+  return deliverLater(caller, () => done(...outcome));
 }
 
-function withPromise({ caller, args, block, real }: Call): unknown {
-  if (isLeftToNode(args)) return real();
+function withPromise({ caller, args, callSync, callOriginal }: Call): unknown {
+  if (isLeftToNode(args)) return callOriginal();
   return new Promise((resolve, reject) => {
     try {
-      const result = block(...args);
-      later(caller, () => resolve(result));
+      const result = callSync(...args);
+      deliverLater(caller, () => resolve(result));
     } catch (error) {
-      later(caller, () => reject(error));
+      deliverLater(caller, () => reject(error));
     }
   });
 }
@@ -153,20 +153,20 @@ function isLeftToNode([file, options]: readonly unknown[]): boolean {
 }
 
 function subtle(call: Call): unknown {
-  return withPromise({ ...call, block: (...args) => callSubtle(call.name, args) });
+  return withPromise({ ...call, callSync: (...args) => callSubtle(call.name, args) });
 }
 
 function open(call: Call): unknown {
   const [, flags] = call.args;
   const isForReading =
     typeof flags === "function" || ["r", fs.constants.O_RDONLY].includes(Object(flags ?? "r").valueOf());
-  if (!isForReading) return call.real();
+  if (!isForReading) return call.callOriginal();
   return withCallback(call, (...args) => {
     if (call.caller.isDead) return []; // it gets no result, and nothing would close the file
-    const fd = Number(call.block(...args));
+    const fd = Number(call.callSync(...args));
     openFiles.set(
       fd,
-      call.caller.atDeath(() => fs.closeSync(fd)),
+      call.caller.onDeath(() => fs.closeSync(fd)),
     );
     return [fd];
   });
@@ -175,9 +175,9 @@ function open(call: Call): unknown {
 /** Unlike `readSync`, `read` may get no buffer, or one among its options. */
 function read(call: Call): unknown {
   return withCallback(call, (fd, target, ...rest) => {
-    if (ArrayBuffer.isView(target)) return [call.block(fd, target, ...rest), target];
+    if (ArrayBuffer.isView(target)) return [call.callSync(fd, target, ...rest), target];
     const { buffer = Buffer.alloc(16_384), ...options } = Object(target);
-    return [call.block(fd, buffer, options), buffer];
+    return [call.callSync(fd, buffer, options), buffer];
   });
 }
 
@@ -185,11 +185,11 @@ function read(call: Call): unknown {
 function close(call: Call): unknown {
   const [fd, done = (error: unknown) => error && call.caller.fail(error)] = call.args;
   if (call.caller.isDead) return undefined; // its files are already closed, and the descriptor may have been reused
-  forget(fd);
+  untrackFile(fd);
   return withCallback({ ...call, args: [fd, done] });
 }
 
-function forget(fd: unknown): void {
+function untrackFile(fd: unknown): void {
   openFiles.get(fd)?.();
   openFiles.delete(fd);
 }
@@ -201,13 +201,13 @@ function handlePrototypeOf(Codec: new () => zlib.Gzip): object {
   return prototype;
 }
 
-function initCodec({ receiver, args, real }: Call): unknown {
+function initCodec({ receiver, args, callOriginal }: Call): unknown {
   const callback = args.find((each): each is Method => typeof each === "function");
   if (callback !== undefined) codecCallbacks.set(receiver, callback);
-  return real();
+  return callOriginal();
 }
 
-function writeToCodec({ caller, receiver, args, block }: Call): void {
+function writeToCodec({ caller, receiver, args, callSync }: Call): void {
   const callback = codecCallbacks.get(receiver);
   if (callback === undefined) {
     const work = {
@@ -216,6 +216,6 @@ function writeToCodec({ caller, receiver, args, block }: Call): void {
     };
     refuseWork(caller, work, framesBelow(writeToCodec));
   }
-  block(...args);
-  later(caller, () => callback.call(receiver));
+  callSync(...args);
+  deliverLater(caller, () => callback.call(receiver));
 }

@@ -62,7 +62,9 @@ for (const product of PRODUCTS) {
     }
 
     const skip = skipWithoutRelease(UNSHARED_RELEASE);
-    test(`a lock is mutually exclusive between current clients and a client of release ${UNSHARED_RELEASE}`, { skip }, async () => {
+    test(`a lock is mutually exclusive between current clients and a client of release ${UNSHARED_RELEASE}`, {
+      skip,
+    }, async () => {
       await using old = await clientOf(UNSHARED_RELEASE, cluster.endpoints);
       await using first = new Client({ endpoints: cluster.endpoints });
       await using second = new Client({ endpoints: cluster.endpoints });

@@ -1,11 +1,11 @@
 // Tests that a finding fails a step only if the messages are unambiguous.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { finish } from "../../../src/base/index.ts";
-import { examiningStep } from "../../../src/lab/explain/index.ts";
+import { runAllSteps } from "../../../src/base/index.ts";
+import { examineStepTrace } from "../../../src/lab/explain/index.ts";
 import { led, Run, recorded } from "./events.ts";
 
-const evidenceOf = (run: Run) => finish(examiningStep(recorded(run.events)));
+const evidenceOf = (run: Run) => runAllSteps(examineStepTrace(recorded(run.events)));
 
 for (const [first, second, isCertain] of [
   [{ granted: true }, { granted: true }, true],

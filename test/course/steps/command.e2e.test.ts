@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
-import type { JudgedStep } from "../../../src/course/steps/index.ts";
+import type { CompletedStep } from "../../../src/course/steps/index.ts";
 import { ROOT } from "../../support/repository.ts";
 import { runKeelson } from "../../support/run-program.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -15,7 +15,7 @@ async function steps(words: readonly string[], cwd = temporaryDirectory()) {
   const flags = ["--seed=1", "--report=json=report.json"];
   const outcome = await runKeelson(["course", "steps", ...words, ...flags], { cwd, timeoutMs: 600_000 });
   assert.equal(outcome.stderr, "");
-  const results: JudgedStep[] = JSON.parse(readFileSync(path.join(cwd, "report.json"), "utf8")).steps;
+  const results: CompletedStep[] = JSON.parse(readFileSync(path.join(cwd, "report.json"), "utf8")).steps;
   return { ...outcome, cwd, results, verdicts: results.map(({ verdict }) => verdict) };
 }
 

@@ -46,7 +46,7 @@ const neglectsFollowers = filtered((id) => {
 for (const name of ["heartbeat", "stable-leader"]) {
   test(`${name} fails a leader that sends heartbeats to only one follower`, () => {
     for (const seed of [1, 2, 3]) {
-      const { verdict, shown, report } = runStep(stepNamed(name), neglectsFollowers, { seed });
+      const { verdict, decidingAttempt: shown, report } = runStep(stepNamed(name), neglectsFollowers, { seed });
       assert.deepEqual([verdict, shown.reachedTest], ["failed", true], report);
     }
   });
@@ -75,7 +75,7 @@ test("store is retried if an election loses an unreplicated put", () => {
 
 test("elect reports that vote requests get no replies, and does not advise adding elections", () => {
   const deaf = filtered(() => ({ receives: () => false, sends: () => true }));
-  const { verdict, shown } = runStep(stepNamed("elect"), deaf, { seed: 1 });
+  const { verdict, decidingAttempt: shown } = runStep(stepNamed("elect"), deaf, { seed: 1 });
   assert.equal(verdict, "failed");
   assert.match(shown.observed ?? "", /: \d+ of type `RequestVote`\.$/);
   assert.match(shown.proof ?? "", /^No vote request received a reply/);

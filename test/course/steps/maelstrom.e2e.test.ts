@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
-import { isJudged, type StepResult } from "../../../src/course/steps/index.ts";
+import { isCompleted, type StepResult } from "../../../src/course/steps/index.ts";
 import { Recording, story } from "../../../src/lab/explain/index.ts";
 import { ROOT } from "../../support/repository.ts";
 import { runKeelson } from "../../support/run-program.ts";
@@ -24,7 +24,7 @@ async function steps(names: readonly string[], choice = "") {
   assert.equal(outcome.stderr, "");
   const read = (...file: readonly string[]) => readFileSync(path.join(cwd, ...file), "utf8");
   const report: { passed: boolean; steps: StepResult[] } = JSON.parse(read("json"));
-  const judged = report.steps.filter(isJudged);
+  const judged = report.steps.filter(isCompleted);
   const files = judged.flatMap(({ attempt }) =>
     ["run.log", "trace.jsonl"].map((file) => read(attempt.directory, file)),
   );

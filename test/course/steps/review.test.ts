@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { explanationLines } from "../../../src/course/report/index.ts";
 import { runEventOf } from "../../../src/course/runner/index.ts";
-import { confirm, stuck } from "../../../src/course/steps/attempt.ts";
+import { assume, failAsStuck } from "../../../src/course/steps/attempt.ts";
 import type { Cluster } from "../../../src/course/steps/cluster.ts";
 import type { Step } from "../../../src/course/steps/index.ts";
 import { put } from "../../../src/course/steps/staging/requests.ts";
@@ -15,7 +15,12 @@ function failure(step: Step, replicas: Replicas) {
   const recording = new Recording();
   const config = { name: step.name, step: step.name, replicas: 5 };
   recording.add(runEventOf(config, { seed: "1", producer: "test" }));
-  const { verdict, shown, attempts, report } = runStep(step, replicas, { seed: 1, observe: (e) => recording.add(e) });
+  const {
+    verdict,
+    decidingAttempt: shown,
+    attempts,
+    report,
+  } = runStep(step, replicas, { seed: 1, observe: (e) => recording.add(e) });
   assert.equal(verdict, "failed", report);
   const attempt = { ...shown, directory: "runs/x", durationMs: 1, exception: undefined };
   const lines = explanationLines({ ...step, verdict, attempt, otherAttempts: [], replay: "" }, []);
@@ -35,7 +40,7 @@ const splitVote = (isStaged: boolean): Step => ({
     cluster.resume(voters);
     yield* cluster.sleep(100);
     cluster.beginTest();
-    confirm(isStaged, "Nothing happened.");
+    assume(isStaged, "Nothing happened.");
   },
 });
 
@@ -59,14 +64,14 @@ for (const isStaged of [true, false]) {
 }
 
 test("a double vote in an ambiguous message format produces a note instead of a failure", () => {
-  const { verdict, shown } = runStep(splitVote(true), planted("terse", "votes-twice"), { seed: 1 });
+  const { verdict, decidingAttempt: shown } = runStep(splitVote(true), planted("terse", "votes-twice"), { seed: 1 });
   assert.equal(verdict, "passed");
   assert.match(shown.notes.join(), /voted twice.*That is a guess/);
 });
 
 test("a rejection that arrives just before a candidate wins is not classified as a granted vote", () => {
   for (let seed = 10; seed < 20; seed++) {
-    const { shown, report } = runStep(stepNamed("no-leader"), planted("terse"), { seed });
+    const { decidingAttempt: shown, report } = runStep(stepNamed("no-leader"), planted("terse"), { seed });
     assert.deepEqual(shown.notes, [], report);
   }
 });
@@ -80,7 +85,7 @@ test("a step reports a leader without a majority first, and omits its advice on 
 test("a step keeps its advice if a proven violation does not explain its failure", () => {
   function* run(cluster: Cluster) {
     yield* splitVote(true).run(cluster);
-    stuck("Nothing caught up.");
+    failAsStuck("Nothing caught up.");
   }
   for (const name of ["catch-up", "long-catch-up"]) {
     const step = { ...stepNamed(name), run };

@@ -3,18 +3,18 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { untestedLines } from "../../../src/course/report/index.ts";
-import { type JudgedStep, stepsFor } from "../../../src/course/steps/index.ts";
-import { KNOWN_TO_PASS } from "../../../src/course/steps/untested.ts";
+import { type CompletedStep, stepsFor } from "../../../src/course/steps/index.ts";
+import { UNDETECTED_BUGS } from "../../../src/course/steps/untested.ts";
 
 const files = { directory: "runs/x", durationMs: 1, exception: undefined };
 const attempt = { outcome: "passed", reachedTest: true, staged: [], notes: [], ...files } as const;
 
-function resultsOf(verdicts: Record<string, JudgedStep["verdict"]> = {}, options = {}): JudgedStep[] {
+function resultsOf(verdicts: Record<string, CompletedStep["verdict"]> = {}, options = {}): CompletedStep[] {
   const rest = { attempt, otherAttempts: [], replay: "" };
   return stepsFor(options).map((step) => ({ ...step, ...rest, verdict: verdicts[step.name] ?? "passed" }));
 }
 
-const textOf = (results: readonly JudgedStep[]) => untestedLines(results).join(" ").replace(/\s+/g, " ");
+const textOf = (results: readonly CompletedStep[]) => untestedLines(results).join(" ").replace(/\s+/g, " ");
 
 test("after all steps pass, the report lists untested scenarios and undetected bugs", () => {
   assert.match(textOf(resultsOf()), /Still untested: - No step restarts.* configs .*known to pass: - Followers/);
@@ -33,6 +33,6 @@ test("the manual lists the same undetected bugs as the step report", () => {
   const items = manual.split("known to pass:\n\n")[1]?.split("\n\n")[0]?.split("\n") ?? [];
   assert.deepEqual(
     items.map((item) => /^- (.*?\.)(?: |$)/.exec(item)?.[1]),
-    KNOWN_TO_PASS,
+    UNDETECTED_BUGS,
   );
 });

@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { courseStepsCommand } from "../../../src/cli/course/course-steps.ts";
-import { explanationLines, STEP_REPORT_FORMATS, tally } from "../../../src/course/report/index.ts";
+import { explanationLines, formatTotals, STEP_REPORT_FORMATS } from "../../../src/course/report/index.ts";
 import { runEventOf } from "../../../src/course/runner/index.ts";
-import { confirm, type Outcome, stuck } from "../../../src/course/steps/attempt.ts";
-import { type JudgedStep, STEPS, type Step, type StepResult } from "../../../src/course/steps/index.ts";
-import { judgeAttempts } from "../../../src/course/steps/judgement.ts";
+import { assume, failAsStuck, type Outcome } from "../../../src/course/steps/attempt.ts";
+import { type CompletedStep, STEPS, type Step, type StepResult } from "../../../src/course/steps/index.ts";
+import { decideVerdict } from "../../../src/course/steps/judgement.ts";
 import { awaitHellos } from "../../../src/course/steps/staging/start.ts";
 import { StepWorld } from "../../../src/course/steps/step-world.ts";
 import { MISTAKES, type MistakeKind, mistakeOf } from "../../../src/lab/explain/course/mistakes.ts";
@@ -18,18 +18,18 @@ import { planted, type Replicas, runStep, STEP_OF, stepNamed } from "./virtual-s
 const page = (name: string) => readFileSync(new URL(`../../../docs/${name}.md`, import.meta.url), "utf8");
 const scripted = (run: Step["run"]): Step => ({ ...stepNamed("store"), run });
 
-function resultOf(step: Step, replicas: Replicas): JudgedStep {
-  const { verdict, shown, attempts } = runStep(step, replicas, { seed: 1 });
+function resultOf(step: Step, replicas: Replicas): CompletedStep {
+  const { verdict, decidingAttempt: shown, attempts } = runStep(step, replicas, { seed: 1 });
   const files = { directory: "runs/x", durationMs: 1000, exception: undefined };
   const otherAttempts = attempts.filter((one) => one !== shown).map((one) => ({ ...one, ...files }));
   return { ...step, verdict, attempt: { ...shown, ...files }, otherAttempts, replay: "keelson course steps" };
 }
 
-const explained = (result: JudgedStep) => explanationLines(result, []).join(" ").replace(/\s+/g, " ");
+const explained = (result: CompletedStep) => explanationLines(result, []).join(" ").replace(/\s+/g, " ");
 
 const unconfirmed = scripted(function* (cluster) {
   yield* awaitHellos(cluster);
-  confirm(false, "Nothing happened.");
+  assume(false, "Nothing happened.");
 });
 
 for (const [outcomes, verdict] of [
@@ -44,7 +44,7 @@ for (const [outcomes, verdict] of [
   test(`the step verdict after the outcomes "${outcomes}" is ${verdict ?? "undecided"}`, () => {
     const record = { reachedTest: true, staged: [], notes: [] };
     const attempts = outcomes.split(" ").map((outcome) => ({ ...record, outcome: outcome as Outcome }));
-    assert.equal(judgeAttempts(attempts)?.verdict, verdict);
+    assert.equal(decideVerdict(attempts)?.verdict, verdict);
   });
 }
 
@@ -55,7 +55,7 @@ for (const [gapMs, outcome, endsAfterMs] of [
   test(`a step timeout of 1 s with a runner tick every ${gapMs} ms has the outcome ${outcome}`, () => {
     const step = scripted(function* (cluster) {
       yield* cluster.sleep(1000);
-      stuck("No progress.");
+      failAsStuck("No progress.");
     });
     const world = new StepWorld(step, { seed: "1" });
     let now = 0;
@@ -68,7 +68,7 @@ for (const [gapMs, outcome, endsAfterMs] of [
 test("a stuck attempt counts as not staged if the runner failed to send a message", () => {
   const step = scripted(function* (cluster) {
     yield* cluster.sleep(0);
-    stuck("No progress.");
+    failAsStuck("No progress.");
   });
   const world = new StepWorld(step, { seed: "1" });
   world.remark({ severity: "warning", code: "send-failed", replica: "0001", at: 0, text: "missed a message" });
@@ -80,7 +80,7 @@ test("a stuck attempt counts as not staged if the runner failed to send a messag
 test("a stuck attempt counts as not staged if a leader may have gone undetected", () => {
   const step = scripted(function* (cluster) {
     yield* cluster.sleep(0);
-    stuck("No leader.");
+    failAsStuck("No leader.");
   });
   const world = new StepWorld(step, { seed: "1", doubt: () => "The messages are unreadable." });
   world.advance(0);
@@ -138,7 +138,7 @@ test("no report format counts a step as passed if it was not staged or not run",
   ];
   const { json, junit, gradescope } = STEP_REPORT_FORMATS;
   const run = { replica: "kv", seed: "1", steps };
-  assert.equal(tally(steps), "1 of 4 steps passed, 1 failed, 1 not staged, 1 not run.");
+  assert.equal(formatTotals(steps), "1 of 4 steps passed, 1 failed, 1 not staged, 1 not run.");
   assert.equal(JSON.parse(json({ ...run, steps: steps.slice(0, 1) })).passed, true);
   assert.equal(JSON.parse(json({ ...run, steps: steps.slice(0, 2) })).passed, false);
   const cases = parseXml(junit(run)).children[0]?.children.map(({ children }) => children[0]?.name);
@@ -154,7 +154,7 @@ test("the explanation of a failed step's trace contains the step's actions, obse
   const config = { name: step.name, step: step.name, replicas: 5 };
   recording.add(runEventOf(config, { seed: "1", producer: "test" }));
   const options = { seed: 1, observe: recording.add.bind(recording) };
-  const { shown } = runStep(step, planted("opaque", "reads-without-majority"), options);
+  const { decidingAttempt: shown } = runStep(step, planted("opaque", "reads-without-majority"), options);
   const told = story(recording);
   assert.ok(told?.toChange);
   assert.deepEqual(

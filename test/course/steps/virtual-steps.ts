@@ -1,12 +1,12 @@
 // Runs steps in virtual time, on the test replica or on Keelson's own replica.
 import assert from "node:assert/strict";
-import { finish } from "../../../src/base/index.ts";
+import { runAllSteps } from "../../../src/base/index.ts";
 import { CourseReplica, courseSettings } from "../../../src/course/replica/index.ts";
 import { runEventOf } from "../../../src/course/runner/index.ts";
 import { VirtualHost, type VirtualHostOptions } from "../../../src/course/runner/virtual-host.ts";
 import type { Attempt } from "../../../src/course/steps/attempt.ts";
 import { STEPS, type Step } from "../../../src/course/steps/index.ts";
-import { judgeAttempts } from "../../../src/course/steps/judgement.ts";
+import { decideVerdict } from "../../../src/course/steps/judgement.ts";
 import { StepWorld } from "../../../src/course/steps/step-world.ts";
 import type { TraceEvent } from "../../../src/lab/trace/index.ts";
 import { Codec, DIALECTS, type DialectName } from "../planted/dialects.ts";
@@ -110,8 +110,8 @@ export function runStep(
     };
     const world = new StepWorld<string>(step, { ...options, observe: record, observeMessage: record });
     new VirtualHost(world, { ...replicas(), ...options }).drive(world);
-    attempts.push(finish(world.reviewing(trace, () => trace.at(-1)?.at ?? 0)));
-    const judgement = judgeAttempts(attempts, step.attemptsMax);
+    attempts.push(runAllSteps(world.review(trace, () => trace.at(-1)?.at ?? 0)));
+    const judgement = decideVerdict(attempts, step.attemptsMax);
     if (judgement === undefined) continue;
     return {
       ...judgement,

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { finish, Prng } from "../../../src/base/index.ts";
+import { Prng, runAllSteps } from "../../../src/base/index.ts";
 import { EngineDirectory } from "../../../src/db/adapters/index.ts";
 import { PAGE_BYTES } from "../../../src/db/adapters/sqlite/schema.ts";
 import { Store } from "../../../src/db/mvcc/index.ts";
@@ -73,7 +73,7 @@ test(`a corrupt SQLite file yields the complete data or a CorruptionError (KEELS
     const isReadOnly = image.subarray(0, PAGE_BYTES).equals(intact.subarray(0, PAGE_BYTES));
     const engines = new EngineDirectory(directory, { identity, isReadOnly, onFailure: assert.fail });
     try {
-      const { store } = finish(recoveringStore({ recovered, engines, firstMembers: [] }));
+      const { store } = runAllSteps(recoveringStore({ recovered, engines, firstMembers: [] }));
       assert.ok(contentOf(store) === expected, "the data differs");
     } catch (error) {
       assert.ok(error instanceof CorruptionError, `${where}: ${error}`);

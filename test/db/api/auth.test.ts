@@ -7,7 +7,7 @@ import type { DescService } from "@bufbuild/protobuf";
 import { hash } from "@node-rs/bcrypt";
 import { decodeJwt, SignJWT } from "jose";
 import { systemClock } from "../../../src/db/adapters/index.ts";
-import { type AccessEvent, createApiHost, jwtKeys, requireUser } from "../../../src/db/api/index.ts";
+import { type AccessEvent, createApiHost, parseJwtKeys, requireUser } from "../../../src/db/api/index.ts";
 import {
   Auth,
   Cluster,
@@ -143,7 +143,7 @@ const pem = (curve: string) =>
 const newJwt = () => ({
   algorithm: "ES256",
   ttlSeconds: 60,
-  ...jwtKeys("ES256", { privateKey: pem("P-256"), publicKey: undefined }),
+  ...parseJwtKeys("ES256", { privateKey: pem("P-256"), publicKey: undefined }),
 });
 
 test("Authenticate issues no JWT if the password changes during verification", async () => {
@@ -167,7 +167,7 @@ test("a JWT is rejected if it is malformed, unsigned, wrongly signed or older th
   assert.deepEqual(await failureOf(read(ann.metadata.token)), INVALID_TOKEN);
   const spki = createPublicKey(pem("P-256")).export({ type: "spki", format: "pem" });
   const pair = { privateKey: pem("P-256"), publicKey: Buffer.from(spki) };
-  assert.throws(() => jwtKeys("ES256", pair), /not a pair/);
+  assert.throws(() => parseJwtKeys("ES256", pair), /not a pair/);
 });
 
 test("a JWT is invalid in a restored cluster with the same signing keys, and after auth is re-enabled", async () => {

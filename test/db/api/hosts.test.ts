@@ -15,7 +15,7 @@ import {
 import type { Steps } from "../../../src/base/index.ts";
 import { type ApiHost, createApiHost, GrpcServer } from "../../../src/db/api/index.ts";
 import { Auth, KV, Lease } from "../../../src/protocol/etcd/proto/index.ts";
-import { PREFIX_BYTES, prefixOf } from "../../../src/protocol/http2/index.ts";
+import { messagePrefixOf, PREFIX_BYTES } from "../../../src/protocol/http2/index.ts";
 import { streamPair } from "../../support/memory/stream-pair.ts";
 import { ManualClock } from "./manual-clock.ts";
 import { serveLeader, serveRestarted } from "./member-states.ts";
@@ -43,7 +43,7 @@ async function start(t: TestContext, given: Partial<ApiHost> = {}, starting = se
     const path = `/${method.parent.typeName}/${method.name}`;
     const stream = session.request({ ":method": "POST", ":path": path, "content-type": "application/grpc" });
     const bytes = toBinary(method.input, create(method.input, request));
-    stream.end(Buffer.concat([prefixOf(bytes), bytes]));
+    stream.end(Buffer.concat([messagePrefixOf(bytes), bytes]));
     const response = await buffer(stream);
     assert.ok(response.length > 0, `${path} was rejected`);
     return fromBinary(method.output, response.subarray(PREFIX_BYTES));
@@ -60,13 +60,13 @@ test("a paused member with pending work does not delay another member in the sam
   const [paused, other] = [await start(t), await start(t)];
   await paused.call(KV.method.put, { ...KEY, value: Buffer.from("paused") });
   const resume = paused.clock.pause();
-  const work = paused.host.scheduler.timeSliced(twoSteps());
+  const work = paused.host.scheduler.runTimeSliced(twoSteps());
   paused.clock.pass(1000);
   const read = paused.call(KV.method.range, KEY);
 
   await other.call(KV.method.put, { ...KEY, value: Buffer.from("other") });
   assert.equal(String(Buffer.from((await other.call(KV.method.range, KEY)).kvs[0]?.value ?? [])), "other");
-  assert.equal(await other.host.scheduler.timeSliced(twoSteps()), "done");
+  assert.equal(await other.host.scheduler.runTimeSliced(twoSteps()), "done");
   assert.equal(await Promise.race([work, read, "pending"]), "pending");
 
   resume();

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { create } from "@bufbuild/protobuf";
 import { systemClock } from "../../../src/db/adapters/index.ts";
-import { authorized } from "../../../src/db/api/access/authorization.ts";
+import { withAuthorization } from "../../../src/db/api/access/authorization.ts";
 import { createApiHost } from "../../../src/db/api/index.ts";
 import { bind } from "../../../src/db/api/service.ts";
 import { Health } from "../../../src/protocol/etcd/proto/index.ts";
@@ -16,7 +16,7 @@ test("a method that is not in the permission table is denied, even while authent
   await using hosted = await memberInMemory();
   const { member } = hosted;
   const callAt = async (path: string): Promise<unknown> => {
-    const method = authorized({ ...listed, path }, { member, host: createApiHost(systemClock) });
+    const method = withAuthorization({ ...listed, path }, { member, host: createApiHost(systemClock) });
     assert.ok(method.kind === "unary");
     const call = { requestBytes: 0, metadata: () => undefined, onCancel: () => undefined };
     return await method.handle(create(method.input), call);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import { finish } from "../../../src/base/index.ts";
+import { runAllSteps } from "../../../src/base/index.ts";
 import { MemoryEngine, restoreBackup, Store } from "../../../src/db/mvcc/index.ts";
 import { Auth, Cluster, Health, KV, Lease, Maintenance } from "../../../src/protocol/etcd/proto/index.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -154,7 +154,7 @@ test("HashKV, Hash, Defragment, MoveLeader and Downgrade return the expected res
   using client = new TestClient(served.address);
   await client.call(KV, "put", { key: bytes("a") });
   const { hash, compactRevision, hashRevision } = await client.call(Maintenance, "hashKV", {});
-  const own = finish(served.member.watchable.store.hashKv(0));
+  const own = runAllSteps(served.member.watchable.store.hashKv(0));
   assert.deepEqual([hash, compactRevision, hashRevision], ["hash" in own && own.hash, -1n, 2n]);
   assert.equal((await failureOf(client.call(Maintenance, "hashKV", { revision: 9n }))).code, 11);
   assert.equal((await client.call(Maintenance, "hash", {})).hash, wholeReplica(served.member).watchable.store.hash());

@@ -8,7 +8,7 @@ import { describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type DescMethod, fromJson, type JsonObject, toBinary } from "@bufbuild/protobuf";
 import { KV } from "../../../src/protocol/etcd/proto/index.ts";
-import { prefixOf } from "../../../src/protocol/http2/index.ts";
+import { messagePrefixOf } from "../../../src/protocol/http2/index.ts";
 import { type ServedMember, serveMember } from "../../support/memory-host.ts";
 
 const TRANSPORTS = ["gRPC", "JSON over HTTP/2", "JSON over HTTP/1.1"] as const;
@@ -66,7 +66,7 @@ async function send(
   const type = transport === "gRPC" ? "application/grpc" : "application/json";
   const stream = session.request({ ":method": "POST", ":path": path, "content-type": type, "user-agent": userAgent });
   const message = toBinary(method.input, fromJson(method.input, json));
-  stream.end(transport === "gRPC" ? Buffer.concat([prefixOf(message), message]) : JSON.stringify(json));
+  stream.end(transport === "gRPC" ? Buffer.concat([messagePrefixOf(message), message]) : JSON.stringify(json));
   await once(stream, "response");
   return stream;
 }

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { systemClock } from "../../../src/db/adapters/index.ts";
 import { issueToken } from "../../../src/db/api/access/tokens.ts";
-import { type ApiOptions, createApiHost, jwtKeys, TokenExpiry } from "../../../src/db/api/index.ts";
+import { type ApiOptions, createApiHost, parseJwtKeys, TokenExpiry } from "../../../src/db/api/index.ts";
 import { AuthState } from "../../../src/db/auth/index.ts";
 import type { MemberCommand } from "../../../src/db/replica/index.ts";
 import { Auth, KV, Lease, Tokens, Watch } from "../../../src/protocol/etcd/proto/index.ts";
@@ -23,7 +23,7 @@ const WATCH_REFUSAL = "rpc error: code = Unauthenticated desc = etcdserver: inva
 const KINDS: Readonly<Record<string, () => Partial<ApiOptions>>> = {
   "simple tokens": () => ({ tokenExpiry: new TokenExpiry({ ttlMs: TTL_MS }) }),
   JWTs: () => {
-    const keys = jwtKeys("HS256", { privateKey: bytes("a secret"), publicKey: undefined });
+    const keys = parseJwtKeys("HS256", { privateKey: bytes("a secret"), publicKey: undefined });
     return { jwt: { algorithm: "HS256", ttlSeconds: TTL_MS / 1000, ...keys } };
   },
 };

@@ -7,7 +7,7 @@ import { systemClock } from "../../../src/db/adapters/index.ts";
 import { Scheduler } from "../../../src/db/api/index.ts";
 import { wholeReplica } from "../../support/whole-replica.ts";
 import "../../support/seeded-properties.ts";
-import { finish } from "../../../src/base/index.ts";
+import { runAllSteps } from "../../../src/base/index.ts";
 import { readStore } from "../../../src/db/api/services/read-store.ts";
 import { MemoryEngine, Store } from "../../../src/db/mvcc/index.ts";
 import { memberInMemory } from "../../support/memory-host.ts";
@@ -33,9 +33,9 @@ test("a store that exceeds the memory limit reports a limit that is sufficient t
       store.continueCompaction(chunk);
     }
     store.commit(2);
-    const oversized = finish(Store.opening(engine, 0));
+    const oversized = runAllSteps(Store.opening(engine, 0));
     if (oversized instanceof Store) return assert.deepEqual([store.liveKeys, store.leases()], [0, []]);
-    const opened = finish(Store.opening(engine, oversized.memoryBytes));
+    const opened = runAllSteps(Store.opening(engine, oversized.memoryBytes));
     assert.ok(opened instanceof Store);
     assert.deepEqual(opened.range(everything), store.range(everything));
   });
@@ -45,7 +45,7 @@ test("a store that exceeds the memory limit reports a limit that is sufficient t
 test("an oversized store reports its exact memory requirement if every key has one revision", () => {
   const engine = new MemoryEngine();
   const { memoryBytes } = filled(100, engine);
-  assert.deepEqual(finish(Store.opening(engine, memoryBytes - 1)), { memoryBytes });
+  assert.deepEqual(runAllSteps(Store.opening(engine, memoryBytes - 1)), { memoryBytes });
 });
 
 test("the row checksum is verified even if the store exceeds the memory limit", () => {
@@ -53,7 +53,7 @@ test("the row checksum is verified even if the store exceeds the memory limit", 
   filled(100, engine);
   const [key] = [...engine.range("key", {})].at(-1) ?? assert.fail();
   engine.commit([{ table: "key", key, value: undefined }]);
-  assert.throws(() => finish(Store.opening(engine, 0)), /checksum/);
+  assert.throws(() => runAllSteps(Store.opening(engine, 0)), /checksum/);
 });
 
 test("reads in progress fail instead of returning partial results when the store is replaced", () => {
@@ -66,7 +66,8 @@ test("reads in progress fail instead of returning partial results when the store
   ];
   for (const read of reads) assert.equal(read.next().done, false);
   store.replaced();
-  for (const read of [...reads, store.hashing()]) assert.deepEqual(finish<object>(read), { refused: "store-replaced" });
+  for (const read of [...reads, store.hashing()])
+    assert.deepEqual(runAllSteps<object>(read), { refused: "store-replaced" });
   assert.equal(store.leaseKeyFrom(7n, "secret"), "secret", "the freed index must not make a permission check pass");
 });
 

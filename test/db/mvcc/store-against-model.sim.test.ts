@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { finish } from "../../../src/base/index.ts";
+import { runAllSteps } from "../../../src/base/index.ts";
 import { type Command, MemoryEngine, type RangeRequest, SnapshotLoader, Store } from "../../../src/db/mvcc/index.ts";
 import { ModelStore } from "../../../src/lab/simulator/model/store-model.ts";
 import { command, rangeRequest } from "./arbitraries.ts";
@@ -75,7 +75,7 @@ class Run {
     if ("refused" in result) this.refused++;
     assert.deepEqual(plain({ result, events }), plain(expected));
     assert.equal(this.#store.revision, this.model.revision);
-    assert.equal(this.#store.liveKeys, this.model.seenAt(this.model.revision).length);
+    assert.equal(this.#store.liveKeys, this.model.visibleAt(this.model.revision).length);
   }
 
   /** Replaces the store with one that is reloaded from the engine or from a snapshot. */
@@ -102,7 +102,7 @@ function observed(store: Store): object {
   const { revision, compactRevision, liveKeys } = store;
   // Sort the leases, because a reopened store does not preserve the order in which they were granted.
   const leases = [...store.leases()].sort((a, b) => (a.id < b.id ? -1 : 1));
-  return { hash: store.hash(), kv: finish(store.hashKv(0)), leases, revision, compactRevision, liveKeys };
+  return { hash: store.hash(), kv: runAllSteps(store.hashKv(0)), leases, revision, compactRevision, liveKeys };
 }
 
 function sizeOf(engine: MemoryEngine): number {

@@ -1,4 +1,5 @@
 // A small simulated cluster for scripted tests. Faults and requests occur only when a test asks for them.
+
 import assert from "node:assert/strict";
 import { Store } from "../../../src/db/mvcc/index.ts";
 import {
@@ -19,14 +20,24 @@ import {
   type DatabaseSystem,
   type Decision,
   defaultSettings,
+  type PendingCallbacks,
   type SimulatedMember,
-  type Waiting,
 } from "../../../src/lab/simulator/index.ts";
+import type { RaftInvariants } from "../../../src/lab/simulator/invariants/raft-invariants.ts";
 
 const NODES = ["1", "2", "3", "4", "5", "6", "7", "8", "9"];
 const NEVER = 1e15;
 const SOON_MS = 60_000;
-const WATCHING = ["recovered", "started", "handled", "handedOut", "persisted", "sent", "compacted", "storeReached"];
+const WATCHING: readonly (keyof RaftInvariants)[] = [
+  "checkRecovery",
+  "started",
+  "handled",
+  "checkReady",
+  "recordPersisted",
+  "sent",
+  "checkCompaction",
+  "checkStoreApplied",
+];
 
 interface ClusterOptions {
   readonly seed: number;
@@ -63,7 +74,7 @@ export class Host {
     return this.#process.replica;
   }
 
-  get waiting(): Waiting {
+  get waiting(): PendingCallbacks {
     return this.#process.waiting;
   }
 
@@ -79,7 +90,7 @@ export class Host {
   }
 
   start(): void {
-    this.member.isInvited = true;
+    this.member.wasAdded = true;
     this.member.start();
   }
 
@@ -109,7 +120,7 @@ export class Host {
 
   /** Deletes the stores, but not the log. */
   loseStores(): void {
-    this.member.changeByHand((_disk, engines) => {
+    this.member.modifyDisk((_disk, engines) => {
       for (const name of engines.list()) engines.remove(name);
     });
   }
@@ -119,13 +130,13 @@ export class Host {
     fill: (store: Store) => void,
     { hasLog, addUsers = () => undefined }: { readonly hasLog: boolean; readonly addUsers?: (store: Store) => void },
   ): void {
-    this.member.changeByHand((disk, engines) => {
+    this.member.modifyDisk((disk, engines) => {
       const store = new Store(engines.open(FIRST_ENGINE));
       fill(store);
       store.commit(0);
       store.forgetCluster();
       addUsers(store);
-      engines.flushing()();
+      engines.prepareFlush()();
       if (!hasLog) return;
       const { wal, repairs } = Wal.open(disk.files, { identity: { clusterId: 7n, memberId: this.id }, nonce: 1 });
       disk.run(repairs);
@@ -251,7 +262,7 @@ export class Cluster {
   /** Proposes at a host and waits for the outcome. */
   propose(host: Host, command: MemberCommand): ProposalOutcome {
     let outcome: ProposalOutcome | undefined;
-    if (command.type === "compact") this.#system.ledger.take(host.replica.watchable.store);
+    if (command.type === "compact") this.#system.ledger.recordHistory(host.replica.watchable.store);
     host.turn((replica, now) => {
       const proposed = replica.propose(command, now);
       assert("id" in proposed, `refused: ${"refused" in proposed ? proposed.refused : ""}`);

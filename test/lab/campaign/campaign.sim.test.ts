@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { formatCampaign } from "../../../src/cli/lab/simulate/summary.ts";
 import { Campaign, type CampaignOptions, type CampaignState } from "../../../src/lab/campaign/campaign.ts";
 import type { ClusterJob } from "../../../src/lab/campaign/job.ts";
-import { reportOf } from "../../../src/lab/campaign/report.ts";
+import { buildCampaignReport } from "../../../src/lab/campaign/report.ts";
 import type { FailedSeed } from "../../../src/lab/campaign/tally.ts";
 import { provenanceOf } from "../../../src/lab/shards/index.ts";
 import type { Oddity } from "./failing-worker.ts";
@@ -42,7 +42,7 @@ function textOf(state: CampaignState): string {
     startedAt: "",
     job: { kind: "cluster", twice: false } as const,
   };
-  return formatCampaign(reportOf(state, origin), { colors: false, program: "keelson" });
+  return formatCampaign(buildCampaignReport(state, origin), { colors: false, program: "keelson" });
 }
 
 const expected: Readonly<Record<string, { readonly oddity: Oddity; readonly oracle: string }>> = {

@@ -11,17 +11,17 @@ import { loadConfigs } from "../../../src/cli/course/course-configs.ts";
 import { formatCampaign } from "../../../src/cli/lab/simulate/summary.ts";
 import {
   asCampaignReport,
+  buildCampaignReport,
   Campaign,
   type CampaignReport,
   type CampaignState,
   type Job,
   mergeReports,
   reportedJob,
-  reportOf,
+  resumeStateOf,
   SEED_MAX,
   type SeedRange,
   seedsOfShard,
-  stateOf,
 } from "../../../src/lab/campaign/index.ts";
 import { SeedSet } from "../../../src/lab/campaign/seed-ranges.ts";
 import { Tally } from "../../../src/lab/campaign/tally.ts";
@@ -43,7 +43,7 @@ interface Plan {
 
 /** The report as another process would read it. */
 function written(state: CampaignState, { job, seeds, shard }: Plan): CampaignReport {
-  const report = reportOf(state, {
+  const report = buildCampaignReport(state, {
     command: "",
     provenance: PROVENANCE,
     job: reportedJob(job),
@@ -84,7 +84,7 @@ async function executed(
     jobs: 1,
     taskLimitMs: 60_000,
     stopOnFailure: isCut,
-    ...(earlier && { earlier: stateOf(earlier) }),
+    ...(earlier && { earlier: resumeStateOf(earlier) }),
     onFailure: () => {},
     program: path.join(import.meta.dirname, "fake-worker.ts"),
   });

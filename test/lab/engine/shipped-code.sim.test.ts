@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { currentIncarnation } from "../../../src/lab/engine/index.ts";
 import { RunTimeline } from "../../../src/lab/engine/timeline.ts";
 import { simulateJoinSeed } from "../../../src/lab/join/index.ts";
-import { drawJoinPlan } from "../../../src/lab/join/plan.ts";
+import { generateJoinPlan } from "../../../src/lab/join/plan.ts";
 import { heapBytes } from "../../support/heap.ts";
 
 /** Node's resources that involve no clock, socket, file or thread. */
@@ -13,7 +13,7 @@ const HARMLESS = /^(PROMISE|TickObject|Microtask|Incarnation|HTTPINCOMINGMESSAGE
 
 function firstSeed({ isAuto }: { isAuto: boolean }): string {
   for (let seed = 1; ; seed++)
-    if (drawJoinPlan(new RunTimeline(`${seed}`, undefined).random("plan"), 3).isAuto === isAuto) return `${seed}`;
+    if (generateJoinPlan(new RunTimeline(`${seed}`, undefined).random("plan"), 3).isAuto === isAuto) return `${seed}`;
 }
 
 for (const isAuto of [true, false]) {

@@ -4,10 +4,10 @@ import { test } from "node:test";
 import { Prng } from "../../../src/base/index.ts";
 import {
   DATA_LAYOUT,
-  drive,
   flipBit,
   PeerNetwork,
   RunTimeline,
+  runUntilDone,
   type ServerExit,
   VirtualFiles,
   VirtualNetwork,
@@ -42,7 +42,7 @@ async function start(
     secret: undefined,
     disk,
     isDamaged,
-    pace: { drawSyncMs: () => 1, flushMs: 100, openingMsMax: 1 },
+    pace: { randomSyncMs: () => 1, flushMs: 100, openingMsMax: 1 },
     peers: new PeerNetwork(new VirtualTcp(new VirtualNetwork(timeline))),
     transportJudge: undefined,
     probe: {
@@ -54,7 +54,7 @@ async function start(
   const exits: ServerExit[] = [];
   incarnation.deliver(() => server.run((why) => exits.push(why)));
   const isDone = () => exits.length > 0 || incarnation.isDead || server.member !== undefined;
-  await drive(timeline, { isDone, limitMs: 1000, subject: "the start" });
+  await runUntilDone(timeline, { isDone, limitMs: 1000, subject: "the start" });
   assert.equal(timeline.failure, undefined, `${seed}: ${timeline.failure?.error}`);
   incarnation.kill();
   disk.crash(timeline.random("crash"));

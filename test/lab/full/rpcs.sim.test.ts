@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { METHODS } from "../../../src/db/api/index.ts";
 import { simulateFullSeed } from "../../../src/lab/full/index.ts";
-import { drawPlan } from "../../../src/lab/full/plan.ts";
+import { generatePlan } from "../../../src/lab/full/plan.ts";
 import { RPCS } from "../../../src/lab/full/rpcs.ts";
 import type { TraceEvent } from "../../../src/lab/trace/index.ts";
 
@@ -23,7 +23,7 @@ test("the full simulation exercises every RPC from its listed caller, without cl
       missing.delete(`${name} to ${event.to.replace(/\d+$/, "")}`);
   };
   for (let seed = 1, runs = 0; missing.size > 0 && runs < SEEDS_MAX; seed++) {
-    const { hasAdmin, hasAuth } = drawPlan(String(seed), undefined);
+    const { hasAdmin, hasAuth } = generatePlan(String(seed), undefined);
     if (!hasAdmin || !hasAuth) continue;
     runs++;
     assert.equal(

@@ -1,11 +1,11 @@
 // Scripted tests on the hosts of the system `join`, in virtual time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { drive, RunTimeline, runExclusively } from "../../../src/lab/engine/index.ts";
+import { RunTimeline, runExclusively, runUntilDone } from "../../../src/lab/engine/index.ts";
 import type { JoinPlan } from "../../../src/lab/join/plan.ts";
-import { recovery } from "../../../src/lab/join/recovery.ts";
+import { awaitRecovery } from "../../../src/lab/join/recovery.ts";
 import { JoinStage } from "../../../src/lab/join/stage.ts";
-import { type Waiting, wait } from "../../../src/lab/join/waiting.ts";
+import { type VirtualWait, wait } from "../../../src/lab/join/waiting.ts";
 import { THREE_CALM_HOSTS } from "./calm-plan.ts";
 
 const LOOK_EVERY_MS = 100;
@@ -14,13 +14,13 @@ const LIMIT_MS = 200_000;
 const SETTLING_MS = 2000;
 
 /** Declares a test whose script begins when three hosts have formed a cluster. A writer runs concurrently. */
-export function episode(name: string, script: (stage: JoinStage) => Waiting, plan: Partial<JoinPlan> = {}): void {
+export function episode(name: string, script: (stage: JoinStage) => VirtualWait, plan: Partial<JoinPlan> = {}): void {
   test(name, () =>
     runExclusively(async () => {
       const timeline = new RunTimeline("1", undefined);
       const stage = new JoinStage(timeline, { ...THREE_CALM_HOSTS, ...plan });
-      const steps = (function* (): Waiting {
-        yield* recovery(stage);
+      const steps = (function* (): VirtualWait {
+        yield* awaitRecovery(stage);
         yield* wait(stage, SETTLING_MS);
         yield* script(stage);
       })();
@@ -30,7 +30,7 @@ export function episode(name: string, script: (stage: JoinStage) => Waiting, pla
         timeline.queue.after(LOOK_EVERY_MS, look);
       };
       timeline.queue.after(0, look);
-      await drive(timeline, { isDone: () => isOver, limitMs: LIMIT_MS, subject: "the episode" });
+      await runUntilDone(timeline, { isDone: () => isOver, limitMs: LIMIT_MS, subject: "the episode" });
       await stage.end();
       assert.ifError(timeline.failure?.error);
     }),

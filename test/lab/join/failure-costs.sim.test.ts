@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { WatchedDirectory } from "../../../src/lab/join/directory.ts";
 import type { JoinMachine } from "../../../src/lab/join/machine.ts";
-import { recovery } from "../../../src/lab/join/recovery.ts";
+import { awaitRecovery } from "../../../src/lab/join/recovery.ts";
 import { idOn } from "../../../src/lab/join/scene.ts";
 import type { JoinStage } from "../../../src/lab/join/stage.ts";
-import { throughout, type Waiting } from "../../../src/lab/join/waiting.ts";
+import { checkThroughout, type VirtualWait } from "../../../src/lab/join/waiting.ts";
 import { episode } from "./episode.ts";
 
 /** Longer than an initial member waits for its peers, and longer than a restarted member delays an election. */
@@ -21,7 +21,7 @@ function reboot(stage: JoinStage, machines: readonly JoinMachine[], change: (mac
 
 function move(machine: JoinMachine): void {
   machine.move();
-  (machine.directory.identity ?? assert.fail(`${machine.name} has no identity`)).leavesEpoch = true;
+  (machine.directory.identity ?? assert.fail(`${machine.name} has no identity`)).needsNewEpoch = true;
 }
 
 function wipe(machine: JoinMachine): void {
@@ -29,9 +29,9 @@ function wipe(machine: JoinMachine): void {
 }
 
 /** Fails if a write that begins from now on is acknowledged, or if one of the machines starts its member. */
-function* requireWaiting(stage: JoinStage, machines: readonly JoinMachine[]): Waiting {
+function* requireWaiting(stage: JoinStage, machines: readonly JoinMachine[]): VirtualWait {
   const sinceMs = stage.nowMs;
-  yield* throughout(stage, WATCHED_MS, () => {
+  yield* checkThroughout(stage, WATCHED_MS, () => {
     assert.ok(stage.writes.lastAcknowledgedBeganMs < sinceMs, "a write is acknowledged");
     for (const { name, member } of machines) assert.ok(member === undefined, `${name} has started its member`);
   });
@@ -43,7 +43,7 @@ episode("a majority with new addresses waits until the last voter moves, and kee
   yield* requireWaiting(stage, majority);
   reboot(stage, stage.machines.slice(0, 1), move);
   reboot(stage, majority, () => undefined); // restart them, so that their flags include the last voter's new address
-  yield* recovery(stage);
+  yield* awaitRecovery(stage);
   assert.equal(stage.counts["runs with an exclusion"], 0);
   assert.deepEqual(stage.machines.map(idOn), ids);
 });
@@ -52,7 +52,7 @@ episode(
   "without automatic membership, a cluster is unavailable after all its addresses change",
   function* (stage) {
     reboot(stage, stage.machines, (machine) => machine.move());
-    yield* throughout(stage, WATCHED_MS, () => {
+    yield* checkThroughout(stage, WATCHED_MS, () => {
       assert.equal(stage.leaderOf()?.name, undefined, "a leader is elected");
     });
     for (const { name, member } of stage.machines)
@@ -72,12 +72,12 @@ episode("a majority with wiped disks does not bootstrap while the only member wi
 
 episode("when every disk is lost, an empty cluster is bootstrapped with a new ID", function* (stage) {
   reboot(stage, stage.machines, wipe);
-  yield* recovery(stage);
+  yield* awaitRecovery(stage);
   const [lost, begun = assert.fail("no cluster was bootstrapped")] = stage.judge.clusters;
   assert.notEqual(begun.id, lost?.id);
   assert.notDeepEqual(lost?.acknowledged, []);
   for (const { member } of stage.machines) {
-    const { store } = member?.served.watchable ?? assert.fail("a host is not a member");
+    const { store } = member?.replicated.watchable ?? assert.fail("a host is not a member");
     for (const key of lost?.acknowledged ?? []) assert.equal(store.countKeys({ key: Buffer.from(key) }), 0);
   }
 });

@@ -12,7 +12,7 @@ import { WatchedDirectory } from "../../../src/lab/join/directory.ts";
 import type { JoinMachine } from "../../../src/lab/join/machine.ts";
 import { identityOn, idOn } from "../../../src/lab/join/scene.ts";
 import type { JoinStage } from "../../../src/lab/join/stage.ts";
-import { type Waiting, wait } from "../../../src/lab/join/waiting.ts";
+import { type VirtualWait, wait } from "../../../src/lab/join/waiting.ts";
 import { episode } from "./episode.ts";
 
 const NEWER = "newer";
@@ -25,9 +25,9 @@ const TERMS_AHEAD = 5;
 /** More entries than a restart and those elections append. */
 const MANY_PUTS = 30;
 
-const memberOn = ({ name, server }: JoinMachine) => server?.member?.served ?? assert.fail(`${name} runs no member`);
+const memberOn = ({ name, server }: JoinMachine) => server?.member?.replicated ?? assert.fail(`${name} runs no member`);
 const isReady = ({ server }: JoinMachine): boolean => server?.member?.isReady === true;
-const leads = ({ server }: JoinMachine): boolean => server?.member?.served.replica.role === "leader";
+const leads = ({ server }: JoinMachine): boolean => server?.member?.replicated.replica.role === "leader";
 const hasForked = (machine: JoinMachine): boolean => identityOn(machine)?.forked === true;
 
 /** Returns which of the keys NEWER and OLDER the member's store contains. */
@@ -83,14 +83,14 @@ class Fork {
   }
 
   /** Puts NEWER, and takes the newer snapshot once it records that commit. */
-  *writeNewer(times = 1): Waiting {
+  *writeNewer(times = 1): VirtualWait {
     yield* this.call(this.newer, (member) => put(member, NEWER, times));
     yield* wait(this.#stage, STORING_MS);
     this.snapshot(this.newer);
   }
 
   /** Restores all volumes, starts the older members, and puts OLDER. */
-  *restore(): Waiting {
+  *restore(): VirtualWait {
     for (const [machine, directory] of this.#snapshots) {
       const boot = machine.crash("restore", this.#stage.timeline.random("restore"));
       machine.directory = directory;
@@ -116,7 +116,7 @@ class Fork {
   }
 
   /** Transfers leadership between the older members. Each transfer begins one term. */
-  *reachTerm(term: number): Waiting {
+  *reachTerm(term: number): VirtualWait {
     while (memberOn(this.leader).raftTerm < term) {
       const target = this.older.find((machine) => !leads(machine)) ?? assert.fail();
       yield* this.call(this.leader, (member) => member.cluster.moveLeader(idOn(target)));
@@ -125,7 +125,7 @@ class Fork {
   }
 
   /** Waits until the newer machine has the leader's data instead of its own, without having noticed the fork. */
-  *requireLoss({ isReplaced }: { readonly isReplaced: boolean }): Waiting {
+  *requireLoss({ isReplaced }: { readonly isReplaced: boolean }): VirtualWait {
     yield* this.until("the newer machine has the leader's data", () => {
       assert.ok(!hasForked(this.newer), "the fork is noticed");
       return isReady(this.newer) && keysOn(this.newer).join() === OLDER;
@@ -134,7 +134,7 @@ class Fork {
   }
 
   /** Runs a request in the machine's process, and waits for it. A rejection fails the test. */
-  *call(machine: JoinMachine, request: (member: ReplicatedMember) => Promise<unknown>): Waiting {
+  *call(machine: JoinMachine, request: (member: ReplicatedMember) => Promise<unknown>): VirtualWait {
     let isDone = false;
     const run = async (): Promise<void> => {
       await request(memberOn(machine));
@@ -144,7 +144,7 @@ class Fork {
     yield* this.until(`${machine.name} answers`, () => isDone);
   }
 
-  *until(condition: string, isMet: () => boolean): Waiting {
+  *until(condition: string, isMet: () => boolean): VirtualWait {
     for (const _ of wait(this.#stage, STEP_MS_MAX)) {
       if (isMet()) return;
       yield;

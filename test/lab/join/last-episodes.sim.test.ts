@@ -4,11 +4,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { simulateJoinSeed } from "../../../src/lab/join/index.ts";
 import type { JoinPlan } from "../../../src/lab/join/plan.ts";
-import type { EpisodeKind, JoinSituation } from "../../../src/lab/join/situations.ts";
+import type { EpisodeKind, JoinCounterName } from "../../../src/lab/join/situations.ts";
 import { searchSeeds } from "../../support/seed-range.ts";
 import { THREE_CALM_HOSTS } from "./calm-plan.ts";
 
-async function reach(situations: readonly JoinSituation[], changes: Partial<JoinPlan>): Promise<void> {
+async function reach(situations: readonly JoinCounterName[], changes: Partial<JoinPlan>): Promise<void> {
   const missing = new Set(situations);
   await searchSeeds(situations.join(", "), 40, async (seed) => {
     const { violation, coverage } = await simulateJoinSeed(`${seed}`, {
@@ -20,7 +20,7 @@ async function reach(situations: readonly JoinSituation[], changes: Partial<Join
   });
 }
 
-function play(lastEpisode: EpisodeKind, ...situations: readonly JoinSituation[]): Promise<void> {
+function play(lastEpisode: EpisodeKind, ...situations: readonly JoinCounterName[]): Promise<void> {
   return reach([`episodes: ${lastEpisode}`, "episodes that hit several members", ...situations], {
     lastEpisode,
     sizes: [{ atMs: 0, hosts: 5, initialPeers: 5 }],

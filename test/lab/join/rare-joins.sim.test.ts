@@ -5,12 +5,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { simulateJoinSeed } from "../../../src/lab/join/index.ts";
 import type { JoinPlan } from "../../../src/lab/join/plan.ts";
-import type { JoinSituation } from "../../../src/lab/join/situations.ts";
+import type { JoinCounterName } from "../../../src/lab/join/situations.ts";
 import { searchSeeds } from "../../support/seed-range.ts";
 import { THREE_CALM_HOSTS } from "./calm-plan.ts";
 
 /** Runs seeds until one reaches this exclusion, a case that needs manual intervention. All seeds must pass. */
-async function reachExclusion(exclusion: JoinSituation, changes: Partial<JoinPlan>): Promise<void> {
+async function reachExclusion(exclusion: JoinCounterName, changes: Partial<JoinPlan>): Promise<void> {
   await searchSeeds(exclusion, 60, async (seed) => {
     const { violation, coverage } = await simulateJoinSeed(`${seed}`, { plan: { ...THREE_CALM_HOSTS, ...changes } });
     assert.equal(violation, undefined, `seed ${seed}: ${violation?.rule}: ${violation?.detail}`);

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { DATA_LAYOUT, flipBit } from "../../../src/lab/engine/index.ts";
 import type { JoinMachine } from "../../../src/lab/join/machine.ts";
-import { recovery } from "../../../src/lab/join/recovery.ts";
+import { awaitRecovery } from "../../../src/lab/join/recovery.ts";
 import type { JoinStage } from "../../../src/lab/join/stage.ts";
-import { type Waiting, wait } from "../../../src/lab/join/waiting.ts";
+import { type VirtualWait, wait } from "../../../src/lab/join/waiting.ts";
 import { ServerConfigError } from "../../../src/server/start/index.ts";
 import { episode } from "./episode.ts";
 
@@ -17,7 +17,7 @@ const ALONE_MS = 15_000;
 const DAMAGES: Readonly<Record<string, Damage>> = {
   log({ directory }, { timeline }) {
     flipBit(directory.files, DATA_LAYOUT.wal, timeline.random("damage"));
-    directory.distrust("damaged");
+    directory.markForReplacement("damaged");
   },
   identity(machine) {
     machine.directory = machine.directory.withDamagedIdentity();
@@ -25,7 +25,7 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
 };
 
 /** After a power failure, the first machine starts with this damage, and the others much later. */
-function* startAlone(stage: JoinStage, damage: Damage): Waiting {
+function* startAlone(stage: JoinStage, damage: Damage): VirtualWait {
   const [first, ...others] = stage.machines.map((one) => one.crash("power failure", stage.timeline.random("crash")));
   damage(stage.machines[0] ?? assert.fail(), stage);
   first?.();
@@ -36,9 +36,9 @@ function* startAlone(stage: JoinStage, damage: Damage): Waiting {
 for (const [file, damage] of Object.entries(DAMAGES)) {
   episode(`a member with a corrupt ${file} waits for its initial peers instead of exiting`, function* (stage) {
     yield* startAlone(stage, damage);
-    const refuse = () => stage.refused(stage.machines[0] ?? assert.fail(), new ServerConfigError("damaged"));
+    const refuse = () => stage.onStartRefused(stage.machines[0] ?? assert.fail(), new ServerConfigError("damaged"));
     assert.throws(refuse, /refuses to start: damaged/);
-    yield* recovery(stage);
+    yield* awaitRecovery(stage);
     assert.equal(stage.counts["runs with an exclusion"], 0);
   });
 
@@ -56,6 +56,6 @@ episode("a member whose identity file is missing needs manual intervention", fun
   yield* startAlone(stage, (machine) => {
     machine.directory = machine.directory.without("identity");
   });
-  yield* recovery(stage);
+  yield* awaitRecovery(stage);
   assert.equal(stage.counts["excluded: files without an identity"], 1);
 });

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import {
   defaultDatabase,
   defaultSettings,
-  drawSettings,
+  generateSettings,
   type RunSettings,
   runScenario,
   scenarioOf,
@@ -16,7 +16,7 @@ import { runSeeds } from "../../mutations/seed-block.ts";
 
 const NODES = ["a1", "a2", "a3"];
 const NARROW_SEEDS = Array.from({ length: 400 }, (_, at) => `${at + 1}`).filter(
-  (seed) => drawSettings(seed, { system: "members" }).network.bytesPerMs !== undefined,
+  (seed) => generateSettings(seed, { system: "members" }).network.bytesPerMs !== undefined,
 );
 
 /** The rule that three members break on links of 100 kB/s, without any fault. */
@@ -39,7 +39,7 @@ test("a saturated link deposes the leader with the datagram transport, but not w
 });
 
 test("most seeds of the members simulation use the stream transport, as the server does", () => {
-  const seeds = Array.from({ length: 500 }, (_, at) => drawSettings(`${at + 1}`, { system: "members" }));
+  const seeds = Array.from({ length: 500 }, (_, at) => generateSettings(`${at + 1}`, { system: "members" }));
   const share = seeds.filter(({ raft }) => raft.transport === "stream").length / seeds.length;
   assert.ok(share > 0.85 && share < 0.95, `${share} of the seeds have streams`);
 });

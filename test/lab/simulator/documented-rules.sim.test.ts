@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { noJoinCounts } from "../../../src/lab/join/situations.ts";
+import { emptyJoinCounts } from "../../../src/lab/join/situations.ts";
 import { RULE_FAMILIES } from "../../../src/lab/rules/table.ts";
 
 const page = readFileSync(new URL("../../../docs/internals/simulator.md", import.meta.url), "utf8");
@@ -22,7 +22,7 @@ test("the manual's tables list exactly the declared rules", () => {
 });
 
 test("the manual documents every case that the join simulation excludes from its checks", () => {
-  const names = Object.keys(noJoinCounts()).flatMap((name) => name.match(/^excluded: (.+)/)?.[1] ?? []);
+  const names = Object.keys(emptyJoinCounts()).flatMap((name) => name.match(/^excluded: (.+)/)?.[1] ?? []);
   assert.ok(names.length > 0);
   assert.deepEqual(
     names.filter((name) => !page.includes(`| ${name} |`)),

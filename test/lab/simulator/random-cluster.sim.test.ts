@@ -11,7 +11,7 @@ import {
   memberSituations,
   simulateSeed,
   situations,
-  unwanted,
+  unwantedSituations,
 } from "../../../src/lab/simulator/index.ts";
 import { chosenSeeds, searchSeeds } from "../../support/seed-range.ts";
 
@@ -38,7 +38,7 @@ for (const { system, expected, count } of [
       const isEnough = report.answered >= operationsMin || report.safetyMs >= 1.5 * safetyMs;
       assert.ok(report.safetyMs >= safetyMs && isEnough, `seed ${each} lasts long enough`);
     };
-    const missing = () => expected.filter((one) => coverage[one] === undefined && !unwanted.includes(one));
+    const missing = () => expected.filter((one) => coverage[one] === undefined && !unwantedSituations.includes(one));
     for (const each of chosenSeeds(count)) run(each);
     // The seeds must reach every situation, or they don't test it. The rarest occurs in one seed of fifty.
     if (isWholeDefault && missing().length > 0)

@@ -7,7 +7,7 @@ import { gzipSync } from "node:zlib";
 import { ConfigError } from "../../../src/cli/flags.ts";
 import { tracePrintCommand } from "../../../src/cli/lab/commands/trace-print.ts";
 import { type FilterOptions, filterOf } from "../../../src/cli/lab/trace/flags.ts";
-import { readTrace, traceAt } from "../../../src/cli/lab/trace/open-trace.ts";
+import { readTrace, resolveTracePath } from "../../../src/cli/lab/trace/open-trace.ts";
 import { printTrace, type TextOutput } from "../../../src/cli/lab/trace/print.ts";
 import { encodeTraceEvent } from "../../../src/lab/trace/index.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -202,7 +202,7 @@ test("trace commands reject an invalid file with a one-line error and exit statu
 test("a run directory is accepted in place of its trace file", () => {
   const run = temporaryDirectory();
   const file = writeTrace(path.join(run, "trace.jsonl.gz"), SMALL);
-  assert.deepEqual([traceAt(run), traceAt(file)], [file, file]);
+  assert.deepEqual([resolveTracePath(run), resolveTracePath(file)], [file, file]);
 });
 
 for (const [what, words, message] of [

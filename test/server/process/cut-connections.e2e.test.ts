@@ -9,7 +9,7 @@ import { type TestContext, test } from "node:test";
 import tls from "node:tls";
 import { Prng } from "../../../src/base/index.ts";
 import { serveSite } from "../../../src/cli/site/index.ts";
-import { frameOf } from "../../../src/db/adapters/peers/frames.ts";
+import { encodeFrame } from "../../../src/db/adapters/peers/frames.ts";
 import { PREAMBLE, writeHello } from "../../../src/db/adapters/peers/hello.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { freePorts } from "../../support/cluster/ports.ts";
@@ -100,7 +100,7 @@ function anyConversation(prng: Prng, port: number): Buffer {
   if (prng.chance(0.8))
     return Buffer.concat([PREFACE, settings(), ...streams.map((id) => prng.pick(http2Exchanges(id)))]);
   const hello = { clusterId: 1n, from: "1", to: "2", lane: "urgent", versionMin: 1, versionMax: 2 } as const;
-  return Buffer.concat([PREAMBLE, frameOf((writer) => writeHello(writer, hello))]);
+  return Buffer.concat([PREAMBLE, encodeFrame((writer) => writeHello(writer, hello))]);
 }
 
 interface Target {

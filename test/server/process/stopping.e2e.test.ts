@@ -5,7 +5,7 @@ import net from "node:net";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
-import { frameOf } from "../../../src/db/adapters/peers/frames.ts";
+import { encodeFrame } from "../../../src/db/adapters/peers/frames.ts";
 import { PREAMBLE, writeHelloAnswer } from "../../../src/db/adapters/peers/hello.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { portOf } from "../../support/cluster/ports.ts";
@@ -39,7 +39,7 @@ async function silentPeer(t: TestContext): Promise<SilentPeer> {
     for (const socket of sockets) socket.destroy();
     server.close();
   });
-  const welcome = frameOf((bytes) => writeHelloAnswer(bytes, { version: 1 }));
+  const welcome = encodeFrame((bytes) => writeHelloAnswer(bytes, { version: 1 }));
   return {
     url: `http://127.0.0.1:${portOf(server)}`,
     reached: reached.promise,

@@ -45,7 +45,7 @@ export class MemberDisk {
     const engines = this.#engines;
     const { wal, recovered, repairs } = Wal.open(this.#disk.files, { identity, nonce, segmentBytes: SEGMENT_BYTES });
     this.#disk.run(repairs);
-    const flushing = clock.every(FLUSH_MS, () => engines.flushing()());
+    const flushing = clock.every(FLUSH_MS, () => engines.prepareFlush()());
     return {
       ...identity,
       wal,

@@ -32,26 +32,26 @@ function ChangeText({
   readonly change: Change;
   readonly isFirst: boolean;
 }): JSX.Element {
-  const words = (...parts: readonly (Bytes | undefined)[]) => (
+  const renderText = (...parts: readonly (Bytes | undefined)[]) => (
     <Escaped bytes={parts.filter(Boolean).join(" ") || "empty"} />
   );
-  if (isFirst || (before === undefined && after === undefined)) return <span>{words(field, after)}</span>;
+  if (isFirst || (before === undefined && after === undefined)) return <span>{renderText(field, after)}</span>;
   if (before === undefined)
     return (
       <span>
-        + <ins>{words(field, after)}</ins>
+        + <ins>{renderText(field, after)}</ins>
       </span>
     );
   if (after === undefined)
     return (
       <span>
-        − <del>{words(field, before)}</del>
+        − <del>{renderText(field, before)}</del>
       </span>
     );
   return (
     <span>
-      {field !== "" && words(`${field} `)}
-      <del>{words(before)}</del> → <ins>{words(after)}</ins>
+      {field !== "" && renderText(`${field} `)}
+      <del>{renderText(before)}</del> → <ins>{renderText(after)}</ins>
     </span>
   );
 }

@@ -1,7 +1,7 @@
 // A short summary of how two values differ.
 import { type Bytes, bytesOf } from "../bytes.ts";
-import { beginningOf, boundaryAt } from "./escapes.ts";
-import { fieldsOf } from "./json.ts";
+import { characterStart, truncateBytes } from "./escapes.ts";
+import { flattenJson } from "./json.ts";
 
 /** A part of a difference: the old and the new content. An ellipsis stands for omitted text. */
 export interface Change {
@@ -11,7 +11,7 @@ export interface Change {
   readonly after?: Bytes;
 }
 
-const SHOWN_MAX = 24;
+const EXCERPT_BYTES_MAX = 24;
 const CONTEXT = 4;
 const CHANGES_MAX = 6;
 const ELLIPSIS = bytesOf("…");
@@ -22,9 +22,9 @@ const ELLIPSIS = bytesOf("…");
  */
 export function changesBetween(before: Bytes | undefined, after: Bytes): readonly Change[] {
   if (before === after) return [];
-  const [old, fresh] = [before === undefined ? new Map() : fieldsOf(before), fieldsOf(after)];
-  const ofFields = old === undefined || fresh === undefined ? [] : changesOfFields(old, fresh);
-  return ofFields.length > 0 ? ofFields : [changeOf("", before, after)];
+  const [old, fresh] = [before === undefined ? new Map() : flattenJson(before), flattenJson(after)];
+  const fieldChanges = old === undefined || fresh === undefined ? [] : changesOfFields(old, fresh);
+  return fieldChanges.length > 0 ? fieldChanges : [changeOf("", before, after)];
 }
 
 function changesOfFields(before: ReadonlyMap<Bytes, Bytes>, after: ReadonlyMap<Bytes, Bytes>): readonly Change[] {
@@ -47,20 +47,20 @@ function changeOf(field: Bytes, before: Bytes | undefined, after: Bytes | undefi
 
 /** Only the differing part of long values, with a few bytes of context. */
 function differingPart(before: Bytes, after: Bytes): { readonly before: Bytes; readonly after: Bytes } {
-  if (before.length <= SHOWN_MAX && after.length <= SHOWN_MAX) return { before, after };
+  if (before.length <= EXCERPT_BYTES_MAX && after.length <= EXCERPT_BYTES_MAX) return { before, after };
   const shorter = Math.min(before.length, after.length);
   let start = 0;
   while (start < shorter && before[start] === after[start]) start++;
   let end = 0;
   while (end < shorter - start && before.at(-1 - end) === after.at(-1 - end)) end++;
   const cut = (bytes: Bytes): Bytes => {
-    const from = boundaryAt(bytes, Math.max(0, start - CONTEXT));
-    const length = Math.min(SHOWN_MAX, bytes.length - end + CONTEXT - from);
-    return (from > 0 ? ELLIPSIS : "") + beginningOf(bytes.slice(from), length);
+    const from = characterStart(bytes, Math.max(0, start - CONTEXT));
+    const length = Math.min(EXCERPT_BYTES_MAX, bytes.length - end + CONTEXT - from);
+    return (from > 0 ? ELLIPSIS : "") + truncateBytes(bytes.slice(from), length);
   };
   return { before: cut(before), after: cut(after) };
 }
 
 function shortened(bytes: Bytes): Bytes {
-  return beginningOf(bytes, SHOWN_MAX * 1.5);
+  return truncateBytes(bytes, EXCERPT_BYTES_MAX * 1.5);
 }

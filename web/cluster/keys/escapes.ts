@@ -1,5 +1,5 @@
 // Escapes arbitrary bytes for display, as in `bin/tenant/\x00\x01`. Visible UTF-8 characters are unchanged.
-import { arrayOf, type Bytes, bytesOf } from "../bytes.ts";
+import { type Bytes, bytesOf, toUint8Array } from "../bytes.ts";
 
 /** A run of visible text, or the escapes for a run of other bytes. */
 export interface Piece {
@@ -20,10 +20,10 @@ const ESCAPED_BYTES: Readonly<Record<string, Bytes>> = { n: "\n", r: "\r", t: "\
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-export function piecesOf(bytes: Bytes, layout: Layout): readonly Piece[] {
+export function splitIntoPieces(bytes: Bytes, layout: Layout): readonly Piece[] {
   const pieces: { text: string; readonly isEscape: boolean }[] = [];
   for (const [found, wellFormed] of bytes.matchAll(CHARACTER)) {
-    const text = found < "\x80" ? found : decoder.decode(arrayOf(found));
+    const text = found < "\x80" ? found : decoder.decode(toUint8Array(found));
     const isLayout = layout === "lines" && (found === "\n" || found === "\t");
     const isEscape = !isLayout && (wellFormed === undefined || INVISIBLE.test(text));
     const written = isEscape ? Array.from(found, escapeOf).join("") : text;
@@ -36,7 +36,7 @@ export function piecesOf(bytes: Bytes, layout: Layout): readonly Piece[] {
 
 /** Backslashes are doubled, so that `unescaped` returns the same bytes. */
 export function escaped(bytes: Bytes, layout: Layout): string {
-  return piecesOf(bytes, layout)
+  return splitIntoPieces(bytes, layout)
     .map(({ text, isEscape }) => (isEscape ? text : text.replaceAll("\\", "\\\\")))
     .join("");
 }
@@ -53,20 +53,20 @@ export function unescaped(text: string): Bytes {
 /**
  * Formats a key for display and input. A leading or trailing space is escaped, so that distinct keys look different.
  */
-export function nameOf(key: Bytes): string {
+export function formatKey(key: Bytes): string {
   return escaped(key, "line").replace(/^ | $/g, "\\x20");
 }
 
 /** The nearest position at or before `at` that is not inside a character. */
-export function boundaryAt(bytes: Bytes, at: number): number {
+export function characterStart(bytes: Bytes, at: number): number {
   for (let start = at; start >= Math.max(0, at - 3); start--)
     if ((bytes.charCodeAt(start) & 0xc0) !== 0x80) return start;
   return at;
 }
 
 /** At most `length` bytes from the beginning, and an ellipsis if there are more. */
-export function beginningOf(bytes: Bytes, length: number): Bytes {
-  return bytes.length <= length ? bytes : bytes.slice(0, boundaryAt(bytes, length)) + bytesOf("…");
+export function truncateBytes(bytes: Bytes, length: number): Bytes {
+  return bytes.length <= length ? bytes : bytes.slice(0, characterStart(bytes, length)) + bytesOf("…");
 }
 
 function escapeOf(byte: Bytes): string {

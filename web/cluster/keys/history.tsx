@@ -3,11 +3,11 @@ import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { type Bytes, hexOf, textOf } from "../bytes.ts";
 import { errorText } from "../error-text.ts";
-import { useButtonList, useKeptFocus } from "../focus.ts";
+import { useButtonList, useFocusFallback } from "../focus.ts";
 import { CallError, type MemberCalls } from "../member-calls.ts";
-import { count, counted, size } from "../numbers.ts";
+import { count, pluralize, size } from "../numbers.ts";
 import { Changes } from "./changes.tsx";
-import { boundaryAt, nameOf } from "./escapes.ts";
+import { characterStart, formatKey } from "./escapes.ts";
 import { indentedJson } from "./json.ts";
 import { Delete, Edit } from "./key-actions.tsx";
 import { followKey, type KeyHistory, type Version } from "./key-history.ts";
@@ -31,7 +31,7 @@ function useHistory(calls: MemberCalls, key: Bytes) {
   const [history, setHistory] = useState<KeyHistory>();
   const [problem, setProblem] = useState("");
   useEffect(() => {
-    const end = new AbortController();
+    const controller = new AbortController();
     let timer = 0;
     const follow = async (): Promise<void> => {
       try {
@@ -39,17 +39,17 @@ function useHistory(calls: MemberCalls, key: Bytes) {
           setHistory(next);
           setProblem("");
         };
-        await followKey(calls, key, { signal: end.signal, changed });
+        await followKey(calls, key, { signal: controller.signal, changed });
       } catch (error) {
-        if (end.signal.aborted) return;
+        if (controller.signal.aborted) return;
         setProblem(error instanceof CallError ? errorText(error.message) : "the connection was lost");
       }
-      if (!end.signal.aborted) timer = window.setTimeout(follow, RETRY_MS);
+      if (!controller.signal.aborted) timer = window.setTimeout(follow, RETRY_MS);
     };
     void follow();
     return () => {
       clearTimeout(timer);
-      end.abort();
+      controller.abort();
     };
   }, [key]);
   return { history, problem };
@@ -58,24 +58,25 @@ function useHistory(calls: MemberCalls, key: Bytes) {
 export function History({ calls, selected, select, isWritable }: HistoryProps): JSX.Element {
   const { history, problem } = useHistory(calls, selected);
   /** The selected revision, or undefined to follow the latest one. */
-  const [chosen, choose] = useState<number>();
+  const [selectedRevision, selectRevision] = useState<number>();
   const [chosenForm, setForm] = useState<string>();
-  const [act, setAct] = useState<"edit" | "delete">();
+  const [openDialog, setOpenDialog] = useState<"edit" | "delete">();
   const panel = useRef<HTMLDivElement>(null);
   useEffect(() => {
     // On a narrow screen, the panel is below the keys.
     if (matchMedia("(max-width: 1100px)").matches) panel.current?.scrollIntoView({ block: "start" });
   }, []);
   const versions = history?.versions ?? [];
-  const shown = versions.find(({ revision }) => revision === chosen) ?? versions.at(-1);
+  const shown = versions.find(({ revision }) => revision === selectedRevision) ?? versions.at(-1);
   const newest = versions.at(-1);
-  const show = (version: Version | undefined): void => choose(version === newest ? undefined : version?.revision);
+  const show = (version: Version | undefined): void =>
+    selectRevision(version === newest ? undefined : version?.revision);
   const value = shown?.kv?.value;
   const forms = useMemo(() => displayForms(value ?? ""), [value]);
   const form = forms.find((one) => one === chosenForm) ?? forms[0] ?? "Text";
-  const name = useMemo(() => nameOf(selected), [selected]);
-  useKeptFocus(panel, () => panel.current?.querySelector<HTMLElement>(".buttons button"));
-  const close = (): void => setAct(undefined);
+  const name = useMemo(() => formatKey(selected), [selected]);
+  useFocusFallback(panel, () => panel.current?.querySelector<HTMLElement>(".buttons button"));
+  const close = (): void => setOpenDialog(undefined);
   return (
     <div class="history" ref={panel}>
       <div class="line">
@@ -97,31 +98,31 @@ export function History({ calls, selected, select, isWritable }: HistoryProps): 
       {problem !== "" && <p class="quiet">{history === undefined ? problem : `This may be out of date: ${problem}`}</p>}
       {history !== undefined && newest === undefined && <p class="value-shown quiet">This key doesn't exist.</p>}
       {versions.length > 1 && <Slider versions={versions} shown={shown} show={show} />}
-      {shown !== undefined && <ShownValue value={value} form={form} />}
+      {shown !== undefined && <ValueView value={value} form={form} />}
       {isWritable && newest !== undefined && (shown === newest || value !== undefined) && (
         <div class="buttons">
-          <button type="button" class="button" onClick={() => setAct("edit")}>
+          <button type="button" class="button" onClick={() => setOpenDialog("edit")}>
             {editLabel({ isNewest: shown === newest, isDeleted: value === undefined })}
           </button>
           {newest.kv !== undefined && shown === newest && (
-            <button type="button" class="button" onClick={() => setAct("delete")}>
+            <button type="button" class="button" onClick={() => setOpenDialog("delete")}>
               Delete
             </button>
           )}
         </div>
       )}
       <Versions history={history} shown={shown} show={show} />
-      {act === "edit" && (
+      {openDialog === "edit" && (
         <Edit
           calls={calls}
           name={selected}
           current={newest?.kv}
           from={value ?? ""}
           close={close}
-          saved={() => choose(undefined)}
+          saved={() => selectRevision(undefined)}
         />
       )}
-      {act === "delete" && <Delete calls={calls} name={selected} current={newest?.kv} close={close} />}
+      {openDialog === "delete" && <Delete calls={calls} name={selected} current={newest?.kv} close={close} />}
     </div>
   );
 }
@@ -134,18 +135,18 @@ function displayForms(value: Bytes): readonly Form[] {
   return indentedJson(value) === undefined ? ["Text", "Bytes"] : ["JSON", "Text", "Bytes"];
 }
 
-function ShownValue({ value, form }: { readonly value: Bytes | undefined; readonly form: Form }): JSX.Element {
-  const whole = useMemo(() => (value && form === "JSON" ? indentedJson(value) : value), [value, form]);
-  if (value === undefined || whole === undefined) return <p class="value-shown quiet">deleted</p>;
+function ValueView({ value, form }: { readonly value: Bytes | undefined; readonly form: Form }): JSX.Element {
+  const formatted = useMemo(() => (value && form === "JSON" ? indentedJson(value) : value), [value, form]);
+  if (value === undefined || formatted === undefined) return <p class="value-shown quiet">deleted</p>;
   if (value === "") return <p class="value-shown quiet">empty</p>;
-  const shown = whole.slice(0, form === "Bytes" ? BYTES_SHOWN_MAX : boundaryAt(whole, TEXT_SHOWN_MAX));
+  const shown = formatted.slice(0, form === "Bytes" ? BYTES_SHOWN_MAX : characterStart(formatted, TEXT_SHOWN_MAX));
   return (
     <>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls */}
       <pre class="value-shown" tabIndex={0}>
         {form === "Bytes" ? hexOf(shown) : <Escaped bytes={shown} layout="lines" />}
       </pre>
-      {shown.length < whole.length && (
+      {shown.length < formatted.length && (
         <p class="quiet">Showing only the beginning of this {size(value.length)} value.</p>
       )}
     </>
@@ -164,21 +165,21 @@ function Slider({
 }): JSX.Element {
   const line = useRef<HTMLDivElement>(null);
   const [first, last] = [versions[0]?.revision ?? 0, versions.at(-1)?.revision ?? 1];
-  const partOf = ({ revision }: Version): number => (revision - first) / Math.max(1, last - first);
-  const place = shown === undefined ? -1 : versions.indexOf(shown);
+  const trackFraction = ({ revision }: Version): number => (revision - first) / Math.max(1, last - first);
+  const index = shown === undefined ? -1 : versions.indexOf(shown);
   const drag = (event: PointerEvent): void => {
     const box = line.current?.getBoundingClientRect();
     if (box === undefined || event.buttons === 0) return;
-    const part = (event.clientX - box.left) / box.width;
-    const distance = (version: Version): number => Math.abs(partOf(version) - part);
+    const fraction = (event.clientX - box.left) / box.width;
+    const distance = (version: Version): number => Math.abs(trackFraction(version) - fraction);
     show(versions.reduce((nearest, version) => (distance(version) < distance(nearest) ? version : nearest)));
   };
   const pressed = (event: KeyboardEvent): void => {
     const to = {
-      ArrowLeft: place - 1,
-      ArrowDown: place - 1,
-      ArrowRight: place + 1,
-      ArrowUp: place + 1,
+      ArrowLeft: index - 1,
+      ArrowDown: index - 1,
+      ArrowRight: index + 1,
+      ArrowUp: index + 1,
       Home: 0,
       End: versions.length - 1,
     }[event.key];
@@ -194,8 +195,8 @@ function Slider({
       aria-label="Revision"
       aria-valuemin={0}
       aria-valuemax={versions.length - 1}
-      aria-valuenow={place}
-      aria-valuetext={`revision ${count(shown?.revision ?? 0)}, version ${place + 1} of ${versions.length}`}
+      aria-valuenow={index}
+      aria-valuetext={`revision ${count(shown?.revision ?? 0)}, version ${index + 1} of ${versions.length}`}
       onKeyDown={pressed}
       onPointerDown={(event) => {
         event.currentTarget.setPointerCapture(event.pointerId);
@@ -205,9 +206,9 @@ function Slider({
     >
       <div class="track" ref={line}>
         {versions.map((version) => (
-          <i key={version.revision} style={{ left: `${partOf(version) * 100}%` }} />
+          <i key={version.revision} style={{ left: `${trackFraction(version) * 100}%` }} />
         ))}
-        {shown !== undefined && <b style={{ left: `${partOf(shown) * 100}%` }} />}
+        {shown !== undefined && <b style={{ left: `${trackFraction(shown) * 100}%` }} />}
       </div>
     </div>
   );
@@ -230,7 +231,7 @@ function Versions({
   return (
     <ol class="versions" {...list}>
       {listed
-        .map((version, place) => ({ version, before: versions[versions.length - listed.length + place - 1] }))
+        .map((version, index) => ({ version, before: versions[versions.length - listed.length + index - 1] }))
         .reverse()
         .map(({ version, before }) => (
           <li key={version.revision} data-selected={version === shown || undefined}>
@@ -247,7 +248,7 @@ function Versions({
             </button>
           </li>
         ))}
-      {hidden > 0 && <li class="quiet earlier">{counted(hidden, "earlier version")} not listed</li>}
+      {hidden > 0 && <li class="quiet earlier">{pluralize(hidden, "earlier version")} not listed</li>}
       {isCompacted && hidden === 0 && <li class="quiet earlier">Earlier versions have been compacted.</li>}
     </ol>
   );

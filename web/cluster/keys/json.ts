@@ -28,7 +28,7 @@ export function indentedJson(value: Bytes): Bytes | undefined {
  * Flattens a JSON object into a map from dotted paths to values, treating arrays as leaves. Returns undefined if the
  * value is not an object, is nested too deeply, or has a duplicate path.
  */
-export function fieldsOf(value: Bytes): ReadonlyMap<Bytes, Bytes> | undefined {
+export function flattenJson(value: Bytes): ReadonlyMap<Bytes, Bytes> | undefined {
   const tokens = tokenize(value);
   if (tokens?.[0] !== "{") return undefined;
   const fields = new Map<Bytes, Bytes>();
@@ -45,7 +45,7 @@ export function fieldsOf(value: Bytes): ReadonlyMap<Bytes, Bytes> | undefined {
     }
     const field = [...path, name].join(".");
     if (fields.has(field)) return undefined;
-    at = lastOfValue(tokens, start);
+    at = valueEndIndex(tokens, start);
     fields.set(field, tokens.slice(start, at + 1).join(""));
   }
   return fields;
@@ -67,7 +67,7 @@ function tokenize(value: Bytes): readonly Bytes[] | undefined {
   return value.match(TOKEN) ?? undefined;
 }
 
-function lastOfValue(tokens: readonly Bytes[], start: number): number {
+function valueEndIndex(tokens: readonly Bytes[], start: number): number {
   for (let [at, depth] = [start, 0]; ; at++) {
     depth += Number(opens(tokens[at])) - Number(closes(tokens[at]));
     if (depth === 0) return at;

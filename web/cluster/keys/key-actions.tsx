@@ -7,7 +7,7 @@ import type { KeyValue, MemberCalls } from "../member-calls.ts";
 import { count } from "../numbers.ts";
 import { Changes } from "./changes.tsx";
 import { bytesOfDraft, draftOf, type Notation } from "./draft.ts";
-import { beginningOf, nameOf } from "./escapes.ts";
+import { formatKey, truncateBytes } from "./escapes.ts";
 import { isJson } from "./json.ts";
 import { writeKey } from "./writes.ts";
 
@@ -19,7 +19,7 @@ const NOTES: Readonly<Record<Notation, string>> = {
   escaped: "Invisible bytes are written as \\r or \\xNN, and a backslash as \\\\.",
 };
 
-interface ActProps {
+interface KeyDialogProps {
   readonly calls: MemberCalls;
   readonly name: Bytes;
   /** Undefined if the key doesn't exist. */
@@ -28,20 +28,23 @@ interface ActProps {
 }
 
 /** The dialog for editing a value. `from` is the editor's initial content. */
-export function Edit(props: ActProps & { readonly from: Bytes; readonly saved: () => void }): JSX.Element {
+export function Edit(props: KeyDialogProps & { readonly from: Bytes; readonly saved: () => void }): JSX.Element {
   const { calls, name, current, from, close, saved } = props;
   // Remember the version that the user saw, so that saving cannot overwrite a concurrent change.
-  const [seen] = useState(current);
+  const [original] = useState(current);
   const [draft, setDraft] = useState(() => draftOf(from));
   const value = useMemo(() => bytesOfDraft(draft), [draft]);
   const [confirmedValue, setConfirmedValue] = useState<Bytes>();
-  const breaksJson = useMemo(() => seen !== undefined && isJson(seen.value) && !isJson(value), [seen, value]);
+  const breaksJson = useMemo(
+    () => original !== undefined && isJson(original.value) && !isJson(value),
+    [original, value],
+  );
   // After a concurrent change, saving replaces nothing and only reports the conflict.
-  const hasConflict = current !== undefined && current.modRevision !== seen?.modRevision;
+  const hasConflict = current !== undefined && current.modRevision !== original?.modRevision;
   const needsConfirmation = breaksJson && !hasConflict;
   const isDisabled = needsConfirmation && confirmedValue !== value;
   const run = async (): Promise<void> => {
-    await writeKey(calls, { key: name, value, seenRevision: seen?.modRevision ?? 0 });
+    await writeKey(calls, { key: name, value, seenRevision: original?.modRevision ?? 0 });
     saved();
   };
   return (
@@ -59,13 +62,13 @@ export function Edit(props: ActProps & { readonly from: Bytes; readonly saved: (
       </label>
       {draft.notation !== "plain" && <p class="quiet">{NOTES[draft.notation]}</p>}
       <p class="changes">
-        <Changes before={seen?.value} after={value} same="no change" />
+        <Changes before={original?.value} after={value} same="no change" />
       </p>
       <p class="quiet">
-        {seen === undefined
+        {original === undefined
           ? "The key is created without a lease, and only if it still doesn't exist."
-          : `The value is saved only if the key has not changed since revision ${count(seen.modRevision)}.`}
-        {seen !== undefined && seen.lease !== "0" && " The key keeps its lease."}
+          : `The value is saved only if the key has not changed since revision ${count(original.modRevision)}.`}
+        {original !== undefined && original.lease !== "0" && " The key keeps its lease."}
       </p>
       {needsConfirmation && (
         <>
@@ -86,10 +89,10 @@ export function Edit(props: ActProps & { readonly from: Bytes; readonly saved: (
   );
 }
 
-export function Delete({ calls, name, current, close }: ActProps): JSX.Element {
-  const [seen] = useState(current);
+export function Delete({ calls, name, current, close }: KeyDialogProps): JSX.Element {
+  const [original] = useState(current);
   const run = (): Promise<void> =>
-    writeKey(calls, { key: name, value: undefined, seenRevision: seen?.modRevision ?? 0 });
+    writeKey(calls, { key: name, value: undefined, seenRevision: original?.modRevision ?? 0 });
   return (
     <Dialog title={`Delete ${titleOf(name)}?`} close={close} action={{ label: "Delete", run }}>
       <p>You can restore the value from the key's history until that history is compacted.</p>
@@ -98,5 +101,5 @@ export function Delete({ calls, name, current, close }: ActProps): JSX.Element {
 }
 
 function titleOf(key: Bytes): string {
-  return nameOf(beginningOf(key, TITLE_BYTES_MAX));
+  return formatKey(truncateBytes(key, TITLE_BYTES_MAX));
 }

@@ -2,10 +2,10 @@
 import { type Bytes, toBase64 } from "../bytes.ts";
 import {
   CallError,
+  decodeKeyValue,
   type KeyValue,
-  keyValueOf,
   type MemberCalls,
-  resultsOf,
+  readResults,
   type WatchResult,
 } from "../member-calls.ts";
 
@@ -39,15 +39,15 @@ export async function followKey(
   // value.
   const current = (await calls.range({ from: key, keysOnly: true })).kvs[0]?.modRevision ?? 0;
   for (let from = 1; !signal.aborted; ) {
-    const question = { create_request: { key: toBase64(key), start_revision: from } };
+    const request = { create_request: { key: toBase64(key), start_revision: from } };
     let compacted = 0;
-    for await (const result of resultsOf<WatchResult>(await calls.open("watch", question, signal))) {
+    for await (const result of readResults<WatchResult>(await calls.open("watch", request, signal))) {
       compacted = Number(result.compact_revision ?? 0);
       if (compacted > 0) break;
       if (result.canceled) throw new CallError(403, result.cancel_reason ?? "the member canceled the watch");
       const fresh = (result.events ?? []).map(({ type, kv = {} }): Version => {
-        const read = keyValueOf(kv);
-        return { revision: read.modRevision, kv: type === "DELETE" ? undefined : read };
+        const decoded = decodeKeyValue(kv);
+        return { revision: decoded.modRevision, kv: type === "DELETE" ? undefined : decoded };
       });
       versions = [...versions, ...fresh];
       dropped += Math.max(0, versions.length - VERSIONS_MAX);

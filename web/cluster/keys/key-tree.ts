@@ -1,5 +1,5 @@
 // Presents keys as a tree, loaded 100 rows at a time. A large collapsed group needs only a count request.
-import { type Bytes, endOf } from "../bytes.ts";
+import { type Bytes, prefixEnd } from "../bytes.ts";
 import { CallError, type KeyValue } from "../member-calls.ts";
 import type { KeyReader } from "./rights.ts";
 
@@ -29,7 +29,7 @@ export interface Level {
  * their next path segment.
  */
 export async function readLevel(calls: KeyReader, prefix: Bytes, rows: number = ROWS): Promise<Level> {
-  const first = await calls.range({ from: prefix, to: endOf(prefix), limit: ROWS, keysOnly: true });
+  const first = await calls.range({ from: prefix, to: prefixEnd(prefix), limit: ROWS, keysOnly: true });
   const { count, revision } = first;
   if (prefix !== "" && count <= ROWS) {
     const keys = await withValues(calls, first.kvs);
@@ -38,12 +38,12 @@ export async function readLevel(calls: KeyReader, prefix: Bytes, rows: number = 
   const found: Row[] = [];
   let [batch, next, remaining]: [typeof first, Bytes | undefined, number] = [first, prefix, count];
   for (;;) {
-    const grouped = await groupsOf(calls, batch, prefix);
+    const grouped = await groupPage(calls, batch, prefix);
     found.push(...grouped.rows);
-    remaining -= grouped.passed;
+    remaining -= grouped.keyCount;
     next = remaining > 0 ? grouped.next : undefined;
     if (next === undefined || found.length >= rows) break;
-    batch = await calls.range({ from: next, to: endOf(prefix), limit: ROWS, keysOnly: true });
+    batch = await calls.range({ from: next, to: prefixEnd(prefix), limit: ROWS, keysOnly: true });
     if (batch.kvs.length === 0) {
       next = undefined;
       break;
@@ -52,19 +52,19 @@ export async function readLevel(calls: KeyReader, prefix: Bytes, rows: number = 
   return { rows: found, count, revision, next, remaining: next === undefined ? 0 : remaining };
 }
 
-interface Grouped {
+interface GroupedPage {
   readonly rows: readonly Row[];
   /** The number of keys that these rows cover. */
-  readonly passed: number;
+  readonly keyCount: number;
   readonly next: Bytes;
 }
 
 /** Groups a page of keys into rows. If the last group may continue beyond the page, it is counted and skipped. */
-async function groupsOf(
+async function groupPage(
   calls: KeyReader,
   { kvs }: { readonly kvs: readonly KeyValue[] },
   prefix: Bytes,
-): Promise<Grouped> {
+): Promise<GroupedPage> {
   const groups: { prefix: Bytes; kvs: KeyValue[] }[] = [];
   for (const kv of kvs) {
     const slash = kv.key.indexOf(SLASH, prefix.length);
@@ -75,9 +75,9 @@ async function groupsOf(
   }
   const last = groups.at(-1);
   const lastKey = kvs.at(-1)?.key ?? "";
-  const isOpen = last !== undefined && last.prefix !== lastKey && kvs.length === ROWS;
-  const lastCount = isOpen
-    ? (await calls.range({ from: last.prefix, to: endOf(last.prefix), countOnly: true })).count
+  const mayContinue = last !== undefined && last.prefix !== lastKey && kvs.length === ROWS;
+  const lastCount = mayContinue
+    ? (await calls.range({ from: last.prefix, to: prefixEnd(last.prefix), countOnly: true })).count
     : 0;
   const single = groups.filter((group) => group.kvs.length === 1 && !(group === last && lastCount > 1));
   const keys = new Map(
@@ -90,11 +90,11 @@ async function groupsOf(
   );
   const rows = groups.map((group): Row => {
     const only = keys.get(group.kvs[0]?.key ?? "");
-    const count = group === last && isOpen ? lastCount : group.kvs.length;
+    const count = group === last && mayContinue ? lastCount : group.kvs.length;
     return only ?? { type: "group", prefix: group.prefix, count };
   });
-  const passed = kvs.length + (isOpen ? lastCount - (last?.kvs.length ?? 0) : 0);
-  return { rows, passed, next: isOpen ? endOf(last?.prefix ?? "") : `${lastKey}\0` };
+  const keyCount = kvs.length + (mayContinue ? lastCount - (last?.kvs.length ?? 0) : 0);
+  return { rows, keyCount, next: mayContinue ? prefixEnd(last?.prefix ?? "") : `${lastKey}\0` };
 }
 
 /** Loads the values of sorted keys with one range request, and then individually for any keys that it missed. */

@@ -7,8 +7,8 @@ import { errorText } from "../error-text.ts";
 import { useButtonList } from "../focus.ts";
 import { type Leases, timeLeft } from "../leases.ts";
 import { CallError, type MemberCalls } from "../member-calls.ts";
-import { count, counted } from "../numbers.ts";
-import { beginningOf, nameOf, unescaped } from "./escapes.ts";
+import { count, pluralize } from "../numbers.ts";
+import { formatKey, truncateBytes, unescaped } from "./escapes.ts";
 import { type Level, ROWS, type Row, readLevel } from "./key-tree.ts";
 import { NewKey } from "./new-key.tsx";
 import { type KeyReader, mayReadPrefix, permittedKeys } from "./rights.ts";
@@ -28,7 +28,7 @@ interface KeysProps {
   /** Undefined while the leases are unavailable. */
   readonly leases: Leases | undefined;
   /** An output parameter that is set to the lease IDs of the listed keys. */
-  readonly timed: { current: readonly string[] };
+  readonly listedLeaseIds: { current: readonly string[] };
   readonly now: number;
   /** A prefix, with escapes. */
   readonly search: string;
@@ -42,30 +42,30 @@ type Levels = ReadonlyMap<Bytes, Level | CallError>;
 function useLevels(calls: KeyReader, root: Bytes, revision: number) {
   const [levels, setLevels] = useState<Levels>(new Map());
   /** The number of rows to load for each open level. */
-  const wanted = useRef(new Map<Bytes, number>());
+  const rowLimits = useRef(new Map<Bytes, number>());
   const state = useRef({ readAt: Number.NEGATIVE_INFINITY, readRevision: -1, timer: 0, isOpened: false });
   /** Reads are numbered so that out-of-order responses can be dropped. `shown` holds each level's displayed read. */
   const reads = useRef({ begun: 0, shown: new Map<Bytes, number>() }).current;
   const read = async (prefix: Bytes): Promise<void> => {
-    const number = ++reads.begun;
-    const level = await readLevel(calls, prefix, wanted.current.get(prefix)).catch((error: unknown) => {
+    const readId = ++reads.begun;
+    const level = await readLevel(calls, prefix, rowLimits.current.get(prefix)).catch((error: unknown) => {
       if (error instanceof CallError) return error;
       throw error;
     });
-    if (!wanted.current.has(prefix) || number < (reads.shown.get(prefix) ?? 0)) return;
-    reads.shown.set(prefix, number);
+    if (!rowLimits.current.has(prefix) || readId < (reads.shown.get(prefix) ?? 0)) return;
+    reads.shown.set(prefix, readId);
     setLevels((before) => new Map(before).set(prefix, level));
   };
   const open = (prefix: Bytes, rows = ROWS): void => {
-    wanted.current.set(prefix, rows);
+    rowLimits.current.set(prefix, rows);
     void read(prefix);
   };
   const close = (prefix: Bytes): void => {
-    wanted.current.delete(prefix);
+    rowLimits.current.delete(prefix);
     setLevels((before) => new Map([...before].filter(([known]) => known !== prefix)));
   };
   useEffect(() => {
-    wanted.current = new Map([[root, ROWS]]);
+    rowLimits.current = new Map([[root, ROWS]]);
     const timer = setTimeout(
       () => {
         setLevels((before) => new Map([...before].filter(([prefix]) => prefix === root)));
@@ -80,18 +80,18 @@ function useLevels(calls: KeyReader, root: Bytes, revision: number) {
   useEffect(() => {
     if (state.current.isOpened || top === undefined || top instanceof CallError) return;
     state.current.isOpened = true;
-    for (const prefix of firstOpened(top)) open(prefix);
+    for (const prefix of initiallyOpenGroups(top)) open(prefix);
   }, [top]);
   useEffect(() => {
-    const now = state.current;
-    if (revision === now.readRevision) return;
+    const refreshState = state.current;
+    if (revision === refreshState.readRevision) return;
     const refresh = async (): Promise<void> => {
-      now.readAt = performance.now();
-      now.readRevision = revision;
-      for (const prefix of [...wanted.current.keys()]) await read(prefix);
+      refreshState.readAt = performance.now();
+      refreshState.readRevision = revision;
+      for (const prefix of [...rowLimits.current.keys()]) await read(prefix);
     };
-    clearTimeout(now.timer);
-    now.timer = window.setTimeout(refresh, Math.max(0, now.readAt + REFRESH_MS - performance.now()));
+    clearTimeout(refreshState.timer);
+    refreshState.timer = window.setTimeout(refresh, Math.max(0, refreshState.readAt + REFRESH_MS - performance.now()));
   }, [revision]);
   return { levels, open, close };
 }
@@ -99,24 +99,25 @@ function useLevels(calls: KeyReader, root: Bytes, revision: number) {
 const FIRST_ROWS_MAX = 20;
 
 /** The groups that are open initially, limited to what fits on a screen. */
-function firstOpened({ rows }: Level): readonly Bytes[] {
-  let room = FIRST_ROWS_MAX - rows.length;
+function initiallyOpenGroups({ rows }: Level): readonly Bytes[] {
+  let freeRows = FIRST_ROWS_MAX - rows.length;
   const groups = rows.filter((row) => row.type === "group").toSorted((a, b) => b.count - a.count);
   const opened = groups.filter(({ count: keys }) => {
-    const fits = keys <= room;
-    if (fits) room -= keys;
+    const fits = keys <= freeRows;
+    if (fits) freeRows -= keys;
     return fits;
   });
   return opened.map(({ prefix }) => prefix);
 }
 
 export function Keys(props: KeysProps): JSX.Element {
-  const { calls, rights, revision, mayCreate, selected, select, leases, timed, now, search, setSearch } = props;
+  const { calls, rights, revision, mayCreate, selected, select, leases, listedLeaseIds, now, search, setSearch } =
+    props;
   const [isCreating, setCreating] = useState(false);
   const root = unescaped(search);
   const { levels, open, close } = useLevels(permittedKeys(calls, rights), root, revision);
   const field = useRef<HTMLInputElement>(null);
-  useSlash(field);
+  useSearchShortcut(field);
   const list = useButtonList<HTMLTableSectionElement>(() => field.current?.focus());
   const enterList = (event: KeyboardEvent): void => {
     if (event.key !== "ArrowDown") return;
@@ -127,13 +128,13 @@ export function Keys(props: KeysProps): JSX.Element {
   const isEmpty = top !== undefined && !(top instanceof CallError) && top.rows.length === 0;
   const isWhole = mayReadPrefix(rights, root);
   const listedLeases = new Set<string>();
-  const leftOf = (id = "0"): string => {
+  const leaseTtlText = (id = "0"): string => {
     if (id === "0") return "";
     const lease = BigInt(id).toString(16);
     listedLeases.add(lease);
     return timeLeft(leases, lease, now) ?? "yes";
   };
-  const show = (prefix: Bytes, depth: number): readonly JSX.Element[] => {
+  const renderLevel = (prefix: Bytes, depth: number): readonly JSX.Element[] => {
     const level = levels.get(prefix);
     if (level === undefined) return [<Note key={`${prefix}…`} depth={depth} text="Reading" />];
     if (level instanceof CallError) return [<Note key={`${prefix}!`} depth={depth} text={errorText(level.message)} />];
@@ -141,10 +142,10 @@ export function Keys(props: KeysProps): JSX.Element {
       if (row.type === "key")
         return [
           <KeyRow
-            left={leftOf(row.kv?.lease)}
+            left={leaseTtlText(row.kv?.lease)}
             key={row.key}
             row={row}
-            below={prefix}
+            parentPrefix={prefix}
             depth={depth}
             isSelected={row.key === selected}
             select={select}
@@ -153,16 +154,23 @@ export function Keys(props: KeysProps): JSX.Element {
       const isOpen = levels.has(row.prefix);
       const toggle = (): void => (isOpen ? close(row.prefix) : open(row.prefix));
       return [
-        <GroupRow key={`${row.prefix}/`} row={row} below={prefix} depth={depth} isOpen={isOpen} toggle={toggle} />,
-        ...(isOpen ? show(row.prefix, depth + 1) : []),
+        <GroupRow
+          key={`${row.prefix}/`}
+          row={row}
+          parentPrefix={prefix}
+          depth={depth}
+          isOpen={isOpen}
+          toggle={toggle}
+        />,
+        ...(isOpen ? renderLevel(row.prefix, depth + 1) : []),
       ];
     });
     if (level.next === undefined) return rows;
     const more = (): void => open(prefix, level.rows.length + ROWS);
     return [...rows, <MoreRow key={`${prefix}+`} depth={depth} remaining={level.remaining} more={more} />];
   };
-  const rows = top === undefined ? [] : show(root, 0);
-  timed.current = [...listedLeases];
+  const rows = top === undefined ? [] : renderLevel(root, 0);
+  listedLeaseIds.current = [...listedLeases];
   return (
     <div class="keys">
       <div class="search">
@@ -189,8 +197,8 @@ export function Keys(props: KeysProps): JSX.Element {
           {top !== undefined &&
             !(top instanceof CallError) &&
             (isWhole
-              ? `${counted(top.count, "key")} at revision ${count(top.revision)}`
-              : `${counted(top.count, "key")} that you can read`)}
+              ? `${pluralize(top.count, "key")} at revision ${count(top.revision)}`
+              : `${pluralize(top.count, "key")} that you can read`)}
         </span>
         {mayCreate && (
           <button type="button" class="plain" onClick={() => setCreating(true)}>
@@ -236,7 +244,7 @@ function Empty({ prefix, isWhole }: { readonly prefix: Bytes; readonly isWhole: 
     return (
       <div class="empty">
         <p>
-          No key {!isWhole && "that you can read "}begins with <code>{nameOf(beginningOf(prefix, 200))}</code>.
+          No key {!isWhole && "that you can read "}begins with <code>{formatKey(truncateBytes(prefix, 200))}</code>.
         </p>
       </div>
     );
@@ -252,26 +260,26 @@ function Empty({ prefix, isWhole }: { readonly prefix: Bytes; readonly isWhole: 
   );
 }
 
-interface RowPlace {
+interface RowPosition {
   /** The prefix that the rows above already show. */
-  readonly below: Bytes;
+  readonly parentPrefix: Bytes;
   readonly depth: number;
 }
 
 const indent = (depth: number) => ({ paddingLeft: `${depth * 1.375}rem` });
 
 /** The rest of the key after the group's prefix; the whole key if that is empty. */
-function withoutGroupPrefix(key: Bytes, { below, depth }: RowPlace): Bytes {
-  return (depth > 0 && key.slice(below.length)) || key;
+function withoutGroupPrefix(key: Bytes, { parentPrefix, depth }: RowPosition): Bytes {
+  return (depth > 0 && key.slice(parentPrefix.length)) || key;
 }
 
 function GroupRow({
   row,
-  below,
+  parentPrefix,
   depth,
   isOpen,
   toggle,
-}: RowPlace & {
+}: RowPosition & {
   readonly row: Row & { type: "group" };
   readonly isOpen: boolean;
   readonly toggle: () => void;
@@ -281,11 +289,11 @@ function GroupRow({
       <td>
         <button type="button" class="row" aria-expanded={isOpen} style={indent(depth)} onClick={toggle}>
           <span class="twist" aria-hidden="true" />
-          <KeyName bytes={withoutGroupPrefix(row.prefix, { below, depth })} />
+          <KeyName bytes={withoutGroupPrefix(row.prefix, { parentPrefix, depth })} />
         </button>
       </td>
       <td class="quiet" colSpan={3}>
-        {counted(row.count, "key")}
+        {pluralize(row.count, "key")}
       </td>
     </tr>
   );
@@ -293,12 +301,12 @@ function GroupRow({
 
 function KeyRow({
   row: { key, kv },
-  below,
+  parentPrefix,
   depth,
   left,
   isSelected,
   select,
-}: RowPlace & {
+}: RowPosition & {
   readonly row: Row & { type: "key" };
   /** The remaining TTL of the key's lease, or "" if it has none. */
   readonly left: string;
@@ -313,9 +321,9 @@ function KeyRow({
           class="row"
           aria-current={isSelected || undefined}
           style={indent(depth)}
-          title={nameOf(beginningOf(key, 1000))}
+          title={formatKey(truncateBytes(key, 1000))}
         >
-          <KeyName bytes={withoutGroupPrefix(key, { below, depth })} />
+          <KeyName bytes={withoutGroupPrefix(key, { parentPrefix, depth })} />
         </button>
       </td>
       <td class="value">
@@ -340,7 +348,7 @@ function MoreRow({
     <tr>
       <td colSpan={4}>
         <button type="button" class="row more" style={indent(depth)} onClick={more}>
-          Show more: {counted(remaining, "key")} left
+          Show more: {pluralize(remaining, "key")} left
         </button>
       </td>
     </tr>
@@ -367,15 +375,15 @@ function toggleGroup(event: KeyboardEvent): void {
 }
 
 /** The slash key focuses the search field. */
-function useSlash(field: { readonly current: HTMLInputElement | null }): void {
+function useSearchShortcut(field: { readonly current: HTMLInputElement | null }): void {
   useLayoutEffect(() => {
-    const pressed = (event: KeyboardEvent): void => {
+    const onKeyDown = (event: KeyboardEvent): void => {
       if (event.key !== "/" || (event.target instanceof Element && event.target.matches("input, textarea, select")))
         return;
       event.preventDefault();
       field.current?.focus();
     };
-    addEventListener("keydown", pressed);
-    return () => removeEventListener("keydown", pressed);
+    addEventListener("keydown", onKeyDown);
+    return () => removeEventListener("keydown", onKeyDown);
   }, []);
 }

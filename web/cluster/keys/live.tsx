@@ -1,22 +1,22 @@
 // The live changes of all keys with a prefix.
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { type Bytes, endOf, toBase64 } from "../bytes.ts";
+import { type Bytes, prefixEnd, toBase64 } from "../bytes.ts";
 import { errorText } from "../error-text.ts";
 import { useButtonList } from "../focus.ts";
 import {
   CallError,
+  decodeKeyValue,
   type KeyValue,
-  keyValueOf,
   type MemberCalls,
-  resultsOf,
+  readResults,
   type WatchResult,
 } from "../member-calls.ts";
 import { count } from "../numbers.ts";
-import { beginningOf, nameOf } from "./escapes.ts";
+import { formatKey, truncateBytes } from "./escapes.ts";
 import { KeyName, Value } from "./value.tsx";
 
-const SHOWN_MAX = 60;
+const LISTED_EVENTS_MAX = 60;
 /** Updates are batched, because a busy cluster changes faster than the user can read. */
 const SHOW_EVERY_MS = 250;
 
@@ -38,7 +38,7 @@ export function Live({ calls, prefix, mayWatch, select }: LiveProps): JSX.Elemen
   const isOn = isWanted && mayWatch;
   const list = useButtonList<HTMLOListElement>();
   const { events, total, problem } = useChanges(calls, isOn ? prefix : undefined);
-  const where = prefix === "" ? "all keys" : nameOf(beginningOf(prefix, 28));
+  const where = prefix === "" ? "all keys" : formatKey(truncateBytes(prefix, 28));
   return (
     <div class="history">
       <div class="line">
@@ -91,41 +91,44 @@ function useChanges(calls: MemberCalls, prefix: Bytes | undefined) {
     setSeen({ events: [], total: 0 });
     setProblem("");
     if (prefix === undefined) return undefined;
-    const end = new AbortController();
-    let fresh: KeyEvent[] = [];
-    let arrived = 0;
-    const show = (): void => {
-      if (fresh.length === 0) return;
-      const [events, more] = [fresh.reverse(), arrived];
-      [fresh, arrived] = [[], 0];
-      setSeen((before) => ({ events: [...events, ...before.events].slice(0, SHOWN_MAX), total: before.total + more }));
+    const controller = new AbortController();
+    let pending: KeyEvent[] = [];
+    let pendingCount = 0;
+    const flush = (): void => {
+      if (pending.length === 0) return;
+      const [events, more] = [pending.reverse(), pendingCount];
+      [pending, pendingCount] = [[], 0];
+      setSeen((before) => ({
+        events: [...events, ...before.events].slice(0, LISTED_EVENTS_MAX),
+        total: before.total + more,
+      }));
     };
-    const timer = setInterval(show, SHOW_EVERY_MS);
+    const timer = setInterval(flush, SHOW_EVERY_MS);
     const watch = async (): Promise<void> => {
-      const range = { key: toBase64(prefix === "" ? "\0" : prefix), range_end: toBase64(endOf(prefix)) };
-      for await (const result of resultsOf<WatchResult>(
-        await calls.open("watch", { create_request: range }, end.signal),
+      const range = { key: toBase64(prefix === "" ? "\0" : prefix), range_end: toBase64(prefixEnd(prefix)) };
+      for await (const result of readResults<WatchResult>(
+        await calls.open("watch", { create_request: range }, controller.signal),
       )) {
         if (result.canceled) throw new CallError(403, result.cancel_reason ?? "the member canceled the watch");
         const events = result.events ?? [];
-        arrived += events.length;
-        fresh = [
-          ...fresh,
-          ...events.map(({ type, kv = {} }) => ({ kv: keyValueOf(kv), isDeleted: type === "DELETE" })),
+        pendingCount += events.length;
+        pending = [
+          ...pending,
+          ...events.map(({ type, kv = {} }) => ({ kv: decodeKeyValue(kv), isDeleted: type === "DELETE" })),
         ];
-        fresh = fresh.slice(-SHOWN_MAX);
+        pending = pending.slice(-LISTED_EVENTS_MAX);
       }
       throw new CallError(0, "the member has closed the connection");
     };
     watch().catch((error: unknown) => {
-      if (!end.signal.aborted)
+      if (!controller.signal.aborted)
         setProblem(
           `The watch has ended: ${error instanceof CallError ? errorText(error.message) : "the connection was lost"}`,
         );
     });
     return () => {
       clearInterval(timer);
-      end.abort();
+      controller.abort();
     };
   }, [prefix]);
   return { ...seen, problem };

@@ -1,7 +1,7 @@
 // The permissions of the signed-in user, applied to keys. The member enforces them; the page uses them to offer only
 // what will work.
 import type { KeySpan, Rights } from "../../../src/server/ui/status.ts";
-import { type Bytes, endOf } from "../bytes.ts";
+import { type Bytes, prefixEnd } from "../bytes.ts";
 import type { KeyValue, MemberCalls, RangeQuery, RangeResult } from "../member-calls.ts";
 
 export type KeyReader = Pick<MemberCalls, "range">;
@@ -20,7 +20,7 @@ export function mayChangeSomeKey({ isRoot, read, write }: Rights): boolean {
 }
 
 export function mayReadPrefix({ isRoot, read }: Rights, prefix: Bytes): boolean {
-  return isRoot || covers(read, spanOf(prefix, endOf(prefix)));
+  return isRoot || covers(read, spanOf(prefix, prefixEnd(prefix)));
 }
 
 /**
@@ -29,19 +29,19 @@ export function mayReadPrefix({ isRoot, read }: Rights, prefix: Bytes): boolean 
  */
 export function permittedKeys(calls: KeyReader, { isRoot, read }: Rights): KeyReader {
   if (isRoot) return calls;
-  const range = async (question: RangeQuery): Promise<RangeResult> => {
-    if (question.to === undefined) return calls.range(question);
-    const { limit = Number.POSITIVE_INFINITY } = question;
-    const whole = { kvs: [] as KeyValue[], count: 0, revision: 0 };
-    for (const { from, end } of overlapsOf(read, spanOf(question.from, question.to))) {
-      const isFull = whole.kvs.length >= limit;
+  const range = async (query: RangeQuery): Promise<RangeResult> => {
+    if (query.to === undefined) return calls.range(query);
+    const { limit = Number.POSITIVE_INFINITY } = query;
+    const merged = { kvs: [] as KeyValue[], count: 0, revision: 0 };
+    for (const { from, end } of overlapsOf(read, spanOf(query.from, query.to))) {
+      const isFull = merged.kvs.length >= limit;
       const to = end === END_OF_KEYS ? "\0" : end;
-      const part = await calls.range({ ...question, from, to, ...(isFull && { countOnly: true }) });
-      whole.kvs = [...whole.kvs, ...part.kvs].slice(0, limit);
-      whole.count += part.count;
-      whole.revision = part.revision;
+      const part = await calls.range({ ...query, from, to, ...(isFull && { countOnly: true }) });
+      merged.kvs = [...merged.kvs, ...part.kvs].slice(0, limit);
+      merged.count += part.count;
+      merged.revision = part.revision;
     }
-    return whole;
+    return merged;
   };
   return { range };
 }

@@ -22,6 +22,6 @@ export async function writeKey(calls: MemberCalls, { key, value, seenRevision }:
     success: [write],
   });
   if (succeeded) return;
-  const now = seenRevision === 0 ? "The key already exists" : "The key has changed since you opened it";
-  throw new CallError(409, `${now}, so nothing was written.`);
+  const reason = seenRevision === 0 ? "The key already exists" : "The key has changed since you opened it";
+  throw new CallError(409, `${reason}, so nothing was written.`);
 }

@@ -3,8 +3,8 @@ import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { onThemeChange, readPalette } from "../../shared/term-colour.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import { counted, short } from "../numbers.ts";
-import { type Bins, binsOf, type ChartView, heightOf, momentAt, paintCharts } from "./charts.ts";
+import { pluralize, short } from "../numbers.ts";
+import { aggregateBins, type Bins, type ChartView, chartsHeightRem, paintCharts, timeAtX } from "./charts.ts";
 
 export function Charts({ state, now }: { readonly state: ClusterState; readonly now: number }): JSX.Element {
   const canvas = useRef<HTMLCanvasElement>(null);
@@ -21,8 +21,8 @@ export function Charts({ state, now }: { readonly state: ClusterState; readonly 
     return () => observer.disconnect();
   }, []);
   const rem = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
-  const height = heightOf(state.members.filter(({ name }) => name !== "").length) * rem;
-  const { bins, windowMs } = useMemo(() => binsOf(state, now), [now]);
+  const height = chartsHeightRem(state.members.filter(({ name }) => name !== "").length) * rem;
+  const { bins, windowMs } = useMemo(() => aggregateBins(state, now), [now]);
   const view: ChartView = { state, bins, windowMs, now, width, height, rem, cursor };
   useLayoutEffect(() => {
     const context = canvas.current?.getContext("2d");
@@ -52,7 +52,7 @@ export function Charts({ state, now }: { readonly state: ClusterState; readonly 
         role="img"
         tabIndex={0}
         aria-label={screenReaderText({ bins, windowMs }, cursor ?? now, now)}
-        onPointerMove={(event) => setCursor(Math.min(now, Math.max(now - windowMs, momentAt(view, event.offsetX))))}
+        onPointerMove={(event) => setCursor(Math.min(now, Math.max(now - windowMs, timeAtX(view, event.offsetX))))}
         onPointerLeave={() => setCursor(undefined)}
         onBlur={() => setCursor(undefined)}
         onKeyDown={pressed}
@@ -62,8 +62,8 @@ export function Charts({ state, now }: { readonly state: ClusterState; readonly 
 }
 
 function screenReaderText({ bins, windowMs }: Bins, at: number, now: number): string {
-  const place = Math.min(bins.length - 2, Math.floor(((at - now + windowMs) / windowMs) * bins.length));
-  const { reads = 0, writes = 0, p50, p99 } = bins[place] ?? {};
+  const index = Math.min(bins.length - 2, Math.floor(((at - now + windowMs) / windowMs) * bins.length));
+  const { reads = 0, writes = 0, p50, p99 } = bins[index] ?? {};
   const times = p50 === undefined || p99 === undefined ? "" : `, p50 ${short(p50)} ms, p99 ${short(p99)} ms`;
-  return `The last ${counted(windowMs / 60_000, "minute")}. ${counted(Math.round(reads), "read")} and ${counted(Math.round(writes), "write")} per second${times}. The arrow keys move through time.`;
+  return `The last ${pluralize(windowMs / 60_000, "minute")}. ${pluralize(Math.round(reads), "read")} and ${pluralize(Math.round(writes), "write")} per second${times}. The arrow keys move through time.`;
 }

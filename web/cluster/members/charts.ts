@@ -6,7 +6,7 @@ import { paintLanes } from "../../shared/timeline/lanes.ts";
 import { font, hatch } from "../../shared/timeline/shapes.ts";
 import { msAt, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
 import { type ClusterState, type Span, WINDOW_MS } from "../cluster-state.ts";
-import { ago, count, counted, duration, short } from "../numbers.ts";
+import { ago, count, duration, pluralize, short } from "../numbers.ts";
 import { type LeaderGap, lanesOf, leaderGapsOf } from "./lanes.ts";
 
 /** The available time windows and their bin counts. Shorter windows let a recently started cluster fill the chart. */
@@ -16,7 +16,7 @@ const WINDOWS = [
   { windowMs: WINDOW_MS, parts: 120 },
 ] as const;
 /** The current values are read this far in the past, because not all members have reported the latest second. */
-const SETTLED_MS = 1500;
+const REPORTING_LAG_MS = 1500;
 
 /** A bin of the window; values are undefined where there is no data, or no request. */
 export interface Bin {
@@ -33,37 +33,37 @@ export interface Bins {
 }
 
 /** Aggregates the requests of all members into time bins. */
-export function binsOf(state: ClusterState, now: number): Bins {
+export function aggregateBins(state: ClusterState, now: number): Bins {
   const starts = state.members.flatMap(({ id }) => state.runsOf(id)[0]?.standings[0]?.at ?? []);
   const ageMs = now - Math.min(now, ...starts);
-  const { windowMs, parts } = WINDOWS.find((one) => ageMs <= one.windowMs) ?? WINDOWS[2];
-  const binMs = windowMs / parts;
+  const { windowMs, parts: binCount } = WINDOWS.find((one) => ageMs <= one.windowMs) ?? WINDOWS[2];
+  const binMs = windowMs / binCount;
   const begin = now - windowMs;
-  const reads = new Float64Array(parts);
-  const writes = new Float64Array(parts);
-  const known = new Uint8Array(parts);
-  const latencies = Array.from({ length: parts }, () => new Map<number, number>());
+  const reads = new Float64Array(binCount);
+  const writes = new Float64Array(binCount);
+  const hasData = new Uint8Array(binCount);
+  const latencies = Array.from({ length: binCount }, () => new Map<number, number>());
   for (const { id } of state.members) {
     for (const { seconds } of state.runsOf(id)) {
-      for (const [place, second] of seconds.entries()) {
-        const from = seconds[place - 1]?.at ?? second.at - 1000;
+      for (const [index, second] of seconds.entries()) {
+        const from = seconds[index - 1]?.at ?? second.at - 1000;
         const length = second.at - from;
         // A second may span two bins.
-        for (let bin = Math.max(0, Math.floor((from - begin) / binMs)); bin < parts; bin++) {
+        for (let bin = Math.max(0, Math.floor((from - begin) / binMs)); bin < binCount; bin++) {
           const start = begin + bin * binMs;
           const share = (Math.min(second.at, start + binMs) - Math.max(from, start)) / length;
           if (share <= 0) break;
-          known[bin] = 1;
+          hasData[bin] = 1;
           reads[bin] = (reads[bin] ?? 0) + second.reads * share;
           writes[bin] = (writes[bin] ?? 0) + second.writes * share;
         }
-        const bin = Math.min(parts - 1, Math.floor((second.at - begin) / binMs));
+        const bin = Math.min(binCount - 1, Math.floor((second.at - begin) / binMs));
         for (const [ms, times] of second.latencies) latencies[bin]?.set(ms, (latencies[bin]?.get(ms) ?? 0) + times);
       }
     }
   }
-  const bins = Array.from({ length: parts }, (_, bin): Bin => {
-    const isKnown = known[bin] === 1;
+  const bins = Array.from({ length: binCount }, (_, bin): Bin => {
+    const isKnown = hasData[bin] === 1;
     const perSecond = (sums: Float64Array) => (isKnown ? ((sums[bin] ?? 0) * 1000) / binMs : undefined);
     const sorted = [...(latencies[bin] ?? [])].sort(([a], [b]) => a - b);
     return {
@@ -89,13 +89,13 @@ export interface ChartView extends Bins {
 }
 
 /** The horizontal extent of the time axis, in px, between the columns of names and of current values. */
-function columns({ width, rem }: Pick<ChartView, "width" | "rem">) {
+function plotExtent({ width, rem }: Pick<ChartView, "width" | "rem">) {
   const left = rem * 4;
   return { left, width: Math.max(50, width - left - rem * 5) };
 }
 
-export function momentAt(view: ChartView, x: number): number {
-  return msAt({ from: view.now - view.windowMs, to: view.now, ...columns(view) }, x);
+export function timeAtX(view: ChartView, x: number): number {
+  return msAt({ from: view.now - view.windowMs, to: view.now, ...plotExtent(view) }, x);
 }
 
 /** The heights of a lane, a chart and the gap above a chart, in rem. */
@@ -103,27 +103,27 @@ const LANE = 0.95;
 const CHART = 3.1;
 const GAP = 0.9;
 
-export function heightOf(members: number): number {
+export function chartsHeightRem(members: number): number {
   return members * LANE + 2 * (CHART + GAP) + 1.9;
 }
 
 export function paintCharts(context: CanvasRenderingContext2D, palette: Palette, view: ChartView): void {
   const { state, bins, windowMs, now, rem, cursor } = view;
   const size = rem * 0.75;
-  const scale: TimeScale = { from: now - windowMs, to: now, ...columns(view) };
+  const scale: TimeScale = { from: now - windowMs, to: now, ...plotExtent(view) };
   const binMs = windowMs / bins.length;
   const right = scale.left + scale.width;
   const lanes = lanesOf(state, now);
-  const pauses = leaderGapsOf(state, now).filter(({ from, to }) => to - from >= 100 && to > scale.from);
+  const gaps = leaderGapsOf(state, now).filter(({ from, to }) => to - from >= 100 && to > scale.from);
   const chartsTop = lanes.size * LANE * rem;
   const bottoms = [chartsTop + (GAP + CHART) * rem, chartsTop + 2 * (GAP + CHART) * rem] as const;
   context.clearRect(0, 0, view.width, view.height);
   context.textBaseline = "middle";
 
   paintMembers(context, palette, { ...view, lanes, scale });
-  const taken: Taken[] = [];
+  const taken: LabelExtent[] = [];
   // Paint the most recent gap first, so that its label takes priority if labels overlap.
-  for (const pause of pauses.toReversed())
+  for (const pause of gaps.toReversed())
     taken.push(
       ...paintLeaderGap(context, palette, { pause, scale, top: chartsTop, bottom: bottoms[1], size, now, taken }),
     );
@@ -146,8 +146,8 @@ export function paintCharts(context: CanvasRenderingContext2D, palette: Palette,
     { values: bins.map(({ p99 }) => p99), name: "p99", colour: palette.ink3 },
     { values: bins.map(({ p50 }) => p50), name: "p50", colour: palette.ink },
   ];
-  const at = cursor ?? now - SETTLED_MS;
-  const place = Math.max(
+  const at = cursor ?? now - REPORTING_LAG_MS;
+  const currentBin = Math.max(
     0,
     Math.min(bins.length - 1, Math.floor((at - scale.from) / binMs - (cursor === undefined ? 0.5 : 0))),
   );
@@ -163,17 +163,17 @@ export function paintCharts(context: CanvasRenderingContext2D, palette: Palette,
     context.fillRect(scale.left, Math.round(bottom), scale.width, 1);
     const peak = Math.max(isLog ? 10 : 1, ...series.flatMap(({ values }) => values.map((value) => value ?? 0)));
     const yOf = (value: number) => {
-      const part = isLog ? Math.log10(Math.max(1, value * 2)) / Math.log10(peak * 2) : value / peak;
-      return bottom - 1 - part * height;
+      const fraction = isLog ? Math.log10(Math.max(1, value * 2)) / Math.log10(peak * 2) : value / peak;
+      return bottom - 1 - fraction * height;
     };
-    const ends = series.map(({ values, name, colour }) => {
+    const currentValues = series.map(({ values, name, colour }) => {
       paintLine(context, { values, scale, yOf, colour, width: colour === palette.ink ? 1.8 : 1.2 });
-      return { name, colour, value: values[place] };
+      return { name, colour, value: values[currentBin] };
     });
     const y = bottom - size * 1.9;
-    for (const [line, { name, colour, value }] of ends.entries()) {
+    for (const [line, { name, colour, value }] of currentValues.entries()) {
       if (value === undefined) continue;
-      const text = isLog ? `${name} ${short(value)}` : counted(Math.round(value), name);
+      const text = isLog ? `${name} ${short(value)}` : pluralize(Math.round(value), name);
       write(text, right + rem * 0.5, y + line * size * 1.5, {
         colour: colour === palette.ink ? palette.ink : palette.ink3,
       });
@@ -184,7 +184,7 @@ export function paintCharts(context: CanvasRenderingContext2D, palette: Palette,
   for (const [ms, text] of axisLabels(windowMs, { isNarrow: scale.width < 300 })) {
     const x = xAt(scale, now - ms);
     if (cursor === undefined || Math.abs(x - xAt(scale, cursor)) > rem * 4)
-      write(text, x, axis, { align: markAlignment(ms, windowMs) });
+      write(text, x, axis, { align: labelAlignment(ms, windowMs) });
   }
   if (cursor !== undefined) {
     const x = Math.round(xAt(scale, cursor));
@@ -203,8 +203,8 @@ function axisLabels(
   { isNarrow }: { readonly isNarrow: boolean },
 ): readonly [ms: number, text: string][] {
   const minutes = windowMs / 60_000;
-  const between = Array.from({ length: minutes - 1 }, (_, place): [number, string] => {
-    return [(place + 1) * 60_000, String(place + 1)];
+  const between = Array.from({ length: minutes - 1 }, (_, index): [number, string] => {
+    return [(index + 1) * 60_000, String(index + 1)];
   });
   const inner = isNarrow ? between.slice(1, 2) : between;
   if (minutes === 1) inner.push([30_000, "30 s"]);
@@ -266,22 +266,22 @@ function paintMembers(
   context.fillStyle = palette.ink2;
   context.textAlign = "right";
   context.textBaseline = "middle";
-  for (const [place, id] of [...lanes.keys()].entries())
+  for (const [index, id] of [...lanes.keys()].entries())
     context.fillText(
-      fitted(context, state.nameOf(id), rem * 3.2),
+      truncateToWidth(context, state.nameOf(id), rem * 3.2),
       scale.left - rem * 0.75,
-      laneHeight * (place + 0.5) + 0.5,
+      laneHeight * (index + 0.5) + 0.5,
     );
 }
 
-function fitted(context: CanvasRenderingContext2D, text: string, width: number): string {
+function truncateToWidth(context: CanvasRenderingContext2D, text: string, width: number): string {
   let shown = text;
   while (shown.length > 1 && context.measureText(shown).width > width) shown = `${shown.slice(0, -2)}…`;
   return shown;
 }
 
 /** The extent of a label, in px. */
-interface Taken {
+interface LabelExtent {
   readonly from: number;
   readonly to: number;
 }
@@ -305,12 +305,12 @@ function paintLeaderGap(
     readonly bottom: number;
     readonly size: number;
     readonly now: number;
-    readonly taken: readonly Taken[];
+    readonly taken: readonly LabelExtent[];
   },
-): readonly Taken[] {
+): readonly LabelExtent[] {
   const x = Math.max(scale.left, xAt(scale, pause.from));
   const width = Math.max(3, xAt(scale, pause.to) - x);
-  hatch(context, { x, y: 0, width, height: bottom }, { colour: palette.hatch, lineWidth: 2.4, apart: 5 });
+  hatch(context, { x, y: 0, width, height: bottom }, { colour: palette.hatch, lineWidth: 2.4, spacing: 5 });
   if (pause.to < now && pause.to - pause.from < 1000) return [];
   context.font = font({ size });
   context.fillStyle = palette.ink2;
@@ -322,7 +322,7 @@ function paintLeaderGap(
   if (x + width + length + 8 < right) from = x + width + 6;
   else if (length + 8 < width) from = x + 6;
   else from = x - length - 6;
-  if (taken.some((words) => from < words.to && from + length > words.from)) return [];
+  if (taken.some((label) => from < label.to && from + length > label.from)) return [];
   context.textAlign = "left";
   context.fillText(text, from, top + size * 0.8);
   return [{ from: from - 6, to: from + length + 6 }];
@@ -367,7 +367,7 @@ function paintPeak(
     readonly isLog: boolean;
     readonly size: number;
     readonly peak: number;
-    readonly taken: readonly Taken[];
+    readonly taken: readonly LabelExtent[];
     readonly write: (text: string, x: number, y: number, options?: { align?: CanvasTextAlign }) => void;
   },
 ): void {
@@ -386,7 +386,7 @@ function paintPeak(
 }
 
 /** The labels at both ends of the axis stay inside it. */
-function markAlignment(ageMs: number, windowMs: number): CanvasTextAlign {
+function labelAlignment(ageMs: number, windowMs: number): CanvasTextAlign {
   if (ageMs === windowMs) return "left";
   return ageMs === 0 ? "right" : "center";
 }

@@ -16,28 +16,33 @@ export function lanesOf(state: ClusterState, now: number): ReadonlyMap<string, r
 function laneOf(state: ClusterState, { id, isUp, now }: { id: string; isUp: boolean; now: number }): readonly Span[] {
   const runs = state.runsOf(id);
   const spans: Span[] = [];
-  let reached = Number.NEGATIVE_INFINITY;
+  let coveredUntil = Number.NEGATIVE_INFINITY;
   for (const run of runs) {
     const begin = run.standings[0]?.at ?? run.heardAt;
     const isLast = run === runs.at(-1);
     const end = isLast && isUp ? now : run.heardAt;
     // A member that begins in term 0 is new: it wasn't down before.
     const isNew = run.standings[0]?.term === 0;
-    const before = isNew ? [] : seenByOthers(state, id, { from: reached, to: begin });
+    const before = isNew ? [] : seenByOthers(state, id, { from: coveredUntil, to: begin });
     spans.push(...before, ...spansOf(run.standings, end));
-    reached = end;
+    coveredUntil = end;
   }
   if (!isUp) {
-    const seen = runs.length === 0 ? seenByOthers(state, id, { from: reached, to: now }) : [];
-    const deadFrom = runs.length === 0 ? (seen.findLast(({ role }) => role === "dead")?.from ?? now) : reached;
+    const seen = runs.length === 0 ? seenByOthers(state, id, { from: coveredUntil, to: now }) : [];
+    const deadFrom = runs.length === 0 ? (seen.findLast(({ role }) => role === "dead")?.from ?? now) : coveredUntil;
     spans.push(...seen.filter(({ from }) => from < deadFrom));
     spans.push({ from: deadFrom, to: now, role: "dead", term: seen.at(-1)?.term ?? spans.at(-1)?.term ?? 0 });
   }
   return spans.filter(({ from, to }) => to > from);
 }
 
-function spansOf(standings: readonly RoleChange[], end: number): Span[] {
-  return standings.map(({ at, role, term }, place) => ({ from: at, to: standings[place + 1]?.at ?? end, role, term }));
+function spansOf(roleChanges: readonly RoleChange[], end: number): Span[] {
+  return roleChanges.map(({ at, role, term }, index) => ({
+    from: at,
+    to: roleChanges[index + 1]?.at ?? end,
+    role,
+    term,
+  }));
 }
 
 /** A member's spans for a period that it can't report, as seen by the member with the longest record. */
@@ -51,8 +56,8 @@ function seenByOthers(state: ClusterState, id: string, { from, to }: { from: num
   const startedAt = witness.standings[0]?.at ?? to;
   const begin = Math.max(from, startedAt);
   const moments = [...new Set([begin, ...ends.filter((at) => at > begin)])].sort((a, b) => a - b);
-  return moments.flatMap((at, place): Span[] => {
-    const end = moments[place + 1] ?? to;
+  return moments.flatMap((at, index): Span[] => {
+    const end = moments[index + 1] ?? to;
     const standing = witness.standings.findLast((one) => one.at <= at);
     if (standing === undefined || end <= at) return [];
     const link = witness.links.findLast((one) => one.member === id && one.at <= at);
@@ -81,10 +86,10 @@ export interface LeaderGap {
 function removedLeaders(state: ClusterState, lanes: ReadonlyMap<string, unknown>): readonly (Span & { id: string })[] {
   const runs = [...lanes.keys()].flatMap((id) => state.runsOf(id));
   return runs.flatMap(({ standings, heardAt }) =>
-    standings.flatMap(({ at, leader, term }, place) =>
+    standings.flatMap(({ at, leader, term }, index) =>
       leader === undefined || lanes.has(leader)
         ? []
-        : [{ id: leader, from: at, to: standings[place + 1]?.at ?? heardAt, role: "leader" as const, term }],
+        : [{ id: leader, from: at, to: standings[index + 1]?.at ?? heardAt, role: "leader" as const, term }],
     ),
   );
 }
@@ -92,15 +97,17 @@ function removedLeaders(state: ClusterState, lanes: ReadonlyMap<string, unknown>
 /** Returns each leader change with its leaderless interval, which may have zero length. */
 export function leaderGapsOf(state: ClusterState, now: number): readonly LeaderGap[] {
   const lanes = lanesOf(state, now);
-  const ofMembers = [...lanes].flatMap(([id, spans]) =>
+  const memberLeaderships = [...lanes].flatMap(([id, spans]) =>
     spans.filter(({ role }) => role === "leader").map((span) => ({ id, ...span })),
   );
-  const leads = [...ofMembers, ...removedLeaders(state, lanes)].sort((a, b) => a.from - b.from || a.term - b.term);
-  const pauses: LeaderGap[] = [];
+  const leads = [...memberLeaderships, ...removedLeaders(state, lanes)].sort(
+    (a, b) => a.from - b.from || a.term - b.term,
+  );
+  const gaps: LeaderGap[] = [];
   let last: (typeof leads)[number] | undefined;
   for (const lead of leads) {
     if (last !== undefined && (lead.id !== last.id || lead.term !== last.term))
-      pauses.push({
+      gaps.push({
         from: Math.min(last.to, lead.from),
         to: lead.from,
         before: last.id,
@@ -110,6 +117,6 @@ export function leaderGapsOf(state: ClusterState, now: number): readonly LeaderG
     last = last === undefined || lead.to >= last.to || lead.term > last.term ? lead : last;
   }
   if (last !== undefined && last.to < now)
-    pauses.push({ from: last.to, to: now, before: last.id, after: undefined, term: undefined });
-  return pauses;
+    gaps.push({ from: last.to, to: now, before: last.id, after: undefined, term: undefined });
+  return gaps;
 }

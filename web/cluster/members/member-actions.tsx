@@ -3,47 +3,47 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ClusterState, MemberState } from "../cluster-state.ts";
 import { Dialog } from "../dialog.tsx";
-import { failuresText, leaderIn, toleranceOf } from "../headline.ts";
+import { failuresText, findLeader, toleratedFailures } from "../headline.ts";
 import type { MemberCalls } from "../member-calls.ts";
-import { counted } from "../numbers.ts";
+import { pluralize } from "../numbers.ts";
 
-interface MemberActsProps {
+interface MemberActionsProps {
   readonly calls: MemberCalls;
   readonly state: ClusterState;
   readonly member: MemberState;
   readonly close: () => void;
 }
 
-type Act = "lead" | "promote" | "remove";
+type ActionKind = "lead" | "promote" | "remove";
 
-export function MemberActions({ calls, state, member, close }: MemberActsProps): JSX.Element {
+export function MemberActions({ calls, state, member, close }: MemberActionsProps): JSX.Element {
   const { members } = state;
-  const [chosen, choose] = useState<Act>();
+  const [chosen, choose] = useState<ActionKind>();
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const leader = leaderIn(members);
+  const leader = findLeader(members);
   const id = BigInt(`0x${member.id}`).toString();
   const name = member.name || "the new member";
   const mayLead = member.isUp && !member.isLearner && member.id !== leader?.id;
-  const acts: Readonly<Record<Act, { readonly label: string; readonly run: () => Promise<void> }>> = {
+  const actions: Readonly<Record<ActionKind, { readonly label: string; readonly run: () => Promise<void> }>> = {
     lead: { label: `Make ${name} the leader`, run: () => calls.moveLeader(id) },
     promote: { label: `Promote ${name}`, run: () => calls.call("cluster/member/promote", { ID: id }) },
     remove: { label: `Remove ${name}`, run: () => calls.call("cluster/member/remove", { ID: id }) },
   };
-  const option = (act: Act, text: string): JSX.Element => (
+  const option = (kind: ActionKind, text: string): JSX.Element => (
     <label class="option">
-      <input type="radio" name="act" checked={chosen === act} onChange={() => choose(act)} />
+      <input type="radio" name="act" checked={chosen === kind} onChange={() => choose(kind)} />
       <span>{text}</span>
     </label>
   );
-  const act = chosen === undefined ? undefined : acts[chosen];
+  const selectedAction = chosen === undefined ? undefined : actions[chosen];
   return (
     <Dialog
       title={member.name === "" ? "Change the new member" : `Change ${name}`}
       close={close}
       action={{
-        label: act?.label ?? "Choose",
-        run: act?.run ?? (async () => undefined),
-        isDisabled: act === undefined,
+        label: selectedAction?.label ?? "Choose",
+        run: selectedAction?.run ?? (async () => undefined),
+        isDisabled: selectedAction === undefined,
       }}
     >
       <div class="options">
@@ -64,8 +64,8 @@ export function Tolerance({ before, after }: { readonly before: number; readonly
   const row = (when: string, voters: number): JSX.Element => (
     <tr>
       <th scope="row">{when}</th>
-      <td>{counted(voters, "voting member")}</td>
-      <td>tolerates {failuresText(toleranceOf(voters))}</td>
+      <td>{pluralize(voters, "voting member")}</td>
+      <td>tolerates {failuresText(toleratedFailures(voters))}</td>
     </tr>
   );
   return (

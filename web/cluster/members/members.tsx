@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { MemberLabel } from "../../shared/member-label.tsx";
 import type { ClusterState, MemberState } from "../cluster-state.ts";
-import { lagOf, leaderIn } from "../headline.ts";
+import { findLeader, lagOf } from "../headline.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import { ago, count, short, size } from "../numbers.ts";
 import { MemberActions } from "./member-actions.tsx";
@@ -20,9 +20,9 @@ interface MembersProps {
 
 export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Element {
   const { members } = state;
-  const [acting, setActing] = useState<string>();
-  const leader = leaderIn(members);
-  const chosen = members.find(({ id }) => id === acting);
+  const [selectedId, setSelectedId] = useState<string>();
+  const leader = findLeader(members);
+  const chosen = members.find(({ id }) => id === selectedId);
   return (
     <div class="members">
       <table>
@@ -46,7 +46,7 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
                     type="button"
                     class="act"
                     title={`Change ${member.name || "the new member"}`}
-                    onClick={() => setActing(member.id)}
+                    onClick={() => setSelectedId(member.id)}
                   >
                     <Label member={member} />
                   </button>
@@ -58,7 +58,7 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
                 <StatusCells member={member} leader={leader} state={state} />
               ) : (
                 <td colSpan={4} class="silent">
-                  {silenceText(member, now)}
+                  {noReportText(member, now)}
                 </td>
               )}
             </tr>
@@ -66,7 +66,7 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
         </tbody>
       </table>
       {chosen !== undefined && (
-        <MemberActions calls={calls} state={state} member={chosen} close={() => setActing(undefined)} />
+        <MemberActions calls={calls} state={state} member={chosen} close={() => setSelectedId(undefined)} />
       )}
     </div>
   );
@@ -113,34 +113,34 @@ function StatusCells({
       </td>
       <td>
         <div class="sync">
-          <Spark values={syncs} />
+          <Sparkline values={syncs} />
           <span>{last === undefined ? <span class="quiet">idle</span> : `${short(last)} ms`}</span>
         </div>
       </td>
       <td>{size(figures?.databaseBytes ?? 0)}</td>
-      <td class="address quiet">{addressIn(clientUrls)}</td>
+      <td class="address quiet">{firstAddress(clientUrls)}</td>
     </>
   );
 }
 
-function addressIn(urls: readonly string[]): string {
+function firstAddress(urls: readonly string[]): string {
   return (urls[0] ?? "").replace(/^https?:\/\//, "");
 }
 
-function silenceText({ name, isUp, heardAt, clientUrls, peerUrls }: MemberState, now: number): string {
+function noReportText({ name, isUp, heardAt, clientUrls, peerUrls }: MemberState, now: number): string {
   if (isUp) return "This member is up, but its version does not report details.";
-  const place = addressIn(clientUrls) || addressIn(peerUrls);
-  if (name === "") return `This member was added but has not started yet. Its address is ${place}.`;
-  const seen = heardAt === undefined ? `Expected at ${place}.` : `Last seen ${ago(now - heardAt)} at ${place}.`;
+  const address = firstAddress(clientUrls) || firstAddress(peerUrls);
+  if (name === "") return `This member was added but has not started yet. Its address is ${address}.`;
+  const seen = heardAt === undefined ? `Expected at ${address}.` : `Last seen ${ago(now - heardAt)} at ${address}.`;
   return `${seen} The member catches up automatically when it reconnects.`;
 }
 
 /** A sparkline of the last minute's sync latencies. Seconds without a sync are drawn as zero. */
-function Spark({ values }: { readonly values: readonly (number | undefined)[] }): JSX.Element {
+function Sparkline({ values }: { readonly values: readonly (number | undefined)[] }): JSX.Element {
   const peak = Math.max(5, ...values.map((value = 0) => value));
   const first = SPARK_SECONDS - values.length;
-  const points = values.map((value = 0, place) => {
-    const x = ((first + place) / (SPARK_SECONDS - 1)) * 68;
+  const points = values.map((value = 0, index) => {
+    const x = ((first + index) / (SPARK_SECONDS - 1)) * 68;
     return `${x.toFixed(1)},${(21 - (value / peak) * 20).toFixed(1)}`;
   });
   return (

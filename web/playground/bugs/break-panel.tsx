@@ -4,7 +4,14 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { relativeTime } from "../panels/relative-time.ts";
 import type { Playground } from "../playground.ts";
-import { type Demonstration, demonstrationOf, demonstrations, endOf, type Step, stepsOf } from "./demonstrations.ts";
+import {
+  type Demonstration,
+  demonstrationOf,
+  demonstrations,
+  lastStepTime,
+  type Step,
+  stepsOf,
+} from "./demonstrations.ts";
 import { plantedBugs } from "./planted-bugs.ts";
 
 interface PanelProps {
@@ -73,11 +80,11 @@ function Run({
   const hasBug = bug !== undefined;
   const switchTo = (isOn: boolean) => {
     // At the end of one run, the other one is shown at its end, too.
-    const isAtEnd = isScripted && playground.at >= endOf(shown, hasBug);
+    const isAtEnd = isScripted && playground.at >= lastStepTime(shown, hasBug);
     playground.isPlaying = false;
     playground.open(
       isOn ? { ...planWithoutBug, bug: shown.bug } : planWithoutBug,
-      isAtEnd ? endOf(shown, isOn) : playground.at,
+      isAtEnd ? lastStepTime(shown, isOn) : playground.at,
     );
   };
   return (
@@ -134,10 +141,10 @@ function Steps({
   };
   return (
     <ol class="happenings steps">
-      {steps.map(([at, text], place) => (
-        <li key={at} data-time={relativeTime(place, current)} aria-current={place === current || undefined}>
+      {steps.map(([at, text], index) => (
+        <li key={at} data-time={relativeTime(index, current)} aria-current={index === current || undefined}>
           <button type="button" class="happening" onClick={() => goTo(at)}>
-            <span class="at">{place + 1}</span>
+            <span class="at">{index + 1}</span>
             <span>{text}</span>
           </button>
         </li>
@@ -147,12 +154,15 @@ function Steps({
 }
 
 /** Plays from the start to the last step. With reduced motion, it jumps there. */
-function play(playground: Playground, shown: Demonstration, { hasBug }: { readonly hasBug: boolean }): void {
-  const isStill = matchMedia("(prefers-reduced-motion: reduce)").matches;
-  const end = endOf(shown, hasBug);
+function play(playground: Playground, demonstration: Demonstration, { hasBug }: { readonly hasBug: boolean }): void {
+  const prefersReducedMotion = matchMedia("(prefers-reduced-motion: reduce)").matches;
+  const end = lastStepTime(demonstration, hasBug);
   playground.isPlaying = false;
-  playground.open(hasBug ? { ...shown.plan, bug: shown.bug } : shown.plan, isStill ? end : 0);
-  if (!isStill) playground.show(end);
+  playground.open(
+    hasBug ? { ...demonstration.plan, bug: demonstration.bug } : demonstration.plan,
+    prefersReducedMotion ? end : 0,
+  );
+  if (!prefersReducedMotion) playground.playUntil(end);
 }
 
 function bugOf({ bug }: Demonstration): (typeof plantedBugs)[number] | undefined {

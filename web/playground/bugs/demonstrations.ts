@@ -1,8 +1,8 @@
 // The scripted runs of the "Break it" panel. Each runs five Raft nodes with just the faults that are needed to expose
 // an injected bug.
 import { defaultSettings, type Scenario } from "../../../src/lab/simulator/index.ts";
-import { actsFrom } from "../acts.ts";
-import { keyOf, type Plan } from "../plan.ts";
+import { parseActions } from "../acts.ts";
+import { type Plan, planKey } from "../plan.ts";
 
 export interface Demonstration {
   /** See planted-bugs.ts. */
@@ -30,7 +30,7 @@ export const demonstrations: readonly Demonstration[] = [
   {
     bug: "two-votes",
     harm: "two leaders",
-    plan: planOf(`${BRIDGE} campaign:n1@100 campaign:n5@110 put:n1:k0:fig@280 put:n5:k0:kiwi@400`),
+    plan: buildPlan(`${BRIDGE} campaign:n1@100 campaign:n5@110 put:n1:k0:fig@280 put:n5:k0:kiwi@400`),
     steps: [
       [154, "n1 and n5 are candidates in term 1. Only n3 hears from both."],
       [168, "n3 votes for n1."],
@@ -48,7 +48,7 @@ export const demonstrations: readonly Demonstration[] = [
   {
     bug: "older-terms",
     harm: "a lost write",
-    plan: planOf(
+    plan: buildPlan(
       "campaign:n1@100 cut:n1+n2@300 put:n1:k0:fig@320 campaign:n5@720 cut:n5@810 crash:n5@820 heal:all@900 campaign:n1@910 " +
         "campaign:n1@960 cut:n1@1145 crash:n1@1145 restart:n5@1200 campaign:n5@1310 campaign:n5@1360 get:n5:k0@1700",
       // A retry would write the value again.
@@ -73,7 +73,7 @@ export const demonstrations: readonly Demonstration[] = [
   {
     bug: "forgotten-vote",
     harm: "two leaders",
-    plan: planOf(
+    plan: buildPlan(
       `${BRIDGE} campaign:n1@100 campaign:n5@130 crash:n3@190 cut:n1-n3@190 restart:n3@260 heal:n1-n3@470 ` +
         "put:n5:k0:kiwi@490 put:n1:k0:fig@570",
     ),
@@ -95,7 +95,7 @@ export const demonstrations: readonly Demonstration[] = [
   {
     bug: "lonely-reads",
     harm: "a stale read",
-    plan: planOf(
+    plan: buildPlan(
       "campaign:n1@100 put:n1:k0:fig@300 pause:n1@500 cut:n1@500 campaign:n5@700 put:n5:k0:kiwi@900 get:n1:k0@1100 resume:n1@1200",
     ),
     steps: [
@@ -117,8 +117,8 @@ export const demonstrations: readonly Demonstration[] = [
  */
 export function demonstrationOf(plan: Plan): Demonstration | undefined {
   const { bug, ...planWithoutBug } = plan;
-  const key = keyOf(planWithoutBug);
-  return demonstrations.find((each) => keyOf(each.plan) === key && (bug === undefined || bug === each.bug));
+  const key = planKey(planWithoutBug);
+  return demonstrations.find((each) => planKey(each.plan) === key && (bug === undefined || bug === each.bug));
 }
 
 export function stepsOf({ steps, withBug, withoutBug }: Demonstration, hasBug: boolean): readonly Step[] {
@@ -126,15 +126,15 @@ export function stepsOf({ steps, withBug, withoutBug }: Demonstration, hasBug: b
 }
 
 /** The time of the last step. */
-export function endOf(shown: Demonstration, hasBug: boolean): number {
-  return stepsOf(shown, hasBug).at(-1)?.[0] ?? 0;
+export function lastStepTime(demonstration: Demonstration, hasBug: boolean): number {
+  return stepsOf(demonstration, hasBug).at(-1)?.[0] ?? 0;
 }
 
 /**
  * Builds a demonstration's plan. Each message carries one entry, so that entries are easy to follow. The leader lease
  * lasts only 100 ms, which keeps the runs short.
  */
-function planOf(acts: string, timeouts?: { readonly attemptMs: number; readonly giveUpMs: number }): Plan {
+function buildPlan(acts: string, timeouts?: { readonly attemptMs: number; readonly giveUpMs: number }): Plan {
   const { raft, network, process, clients } = defaultSettings;
   const settings: Scenario["settings"] = {
     ...defaultSettings,
@@ -146,5 +146,5 @@ function planOf(acts: string, timeouts?: { readonly attemptMs: number; readonly 
     clients: { ...clients, ...timeouts },
   };
   const opened = { seed: "1", settings, liveness: false, decisions: [] };
-  return { seed: opened.seed, size: NODES.length, acts: actsFrom(acts), opened };
+  return { seed: opened.seed, size: NODES.length, acts: parseActions(acts), opened };
 }

@@ -10,10 +10,10 @@ import {
   valueText,
 } from "../../../src/lab/explain/index.ts";
 import { RunState } from "../../../src/lab/trace/index.ts";
-import { listOf } from "../acts.ts";
-import { memberAsked } from "../stage/requests.ts";
+import { formatList } from "../acts.ts";
+import { contactedMember } from "../stage/requests.ts";
 
-export type Harm = {
+export type Anomaly = {
   /** The first event at which the failure is visible. */
   readonly event: number;
   /** A short label, such as "Lost write". */
@@ -39,24 +39,26 @@ export type Harm = {
 );
 
 /** Returns all user-visible failures in a run, in chronological order. */
-export function harmsOf(recording: Recording): readonly Harm[] {
+export function findAnomalies(recording: Recording): readonly Anomaly[] {
   return [...twoLeaders(recording), ...lostWrites(recording), ...staleReads(recording)].toSorted(
     (one, other) => one.event - other.event,
   );
 }
 
-function twoLeaders(recording: Recording): readonly Harm[] {
+function twoLeaders(recording: Recording): readonly Anomaly[] {
   const firstLeaders = new Map<number, string>();
-  return recording.transitions.all.flatMap(({ event, replica, before, after: { role, term } }): Harm[] => {
+  return recording.transitions.all.flatMap(({ event, replica, before, after: { role, term } }): Anomaly[] => {
     if (role !== "leader" || before.role !== "candidate" || term === undefined) return [];
     const first = firstLeaders.get(term);
     if (first === undefined) firstLeaders.set(term, replica);
     if (first === undefined || first === replica) return [];
     const leaders = [first, replica];
-    const [ofFirst = [], ofSecond = []] = leaders.map((leader) => votersFor(recording, { leader, term, event }));
-    const voters = ofFirst.filter((voter) => ofSecond.includes(voter));
+    const [firstVoters = [], secondVoters = []] = leaders.map((leader) =>
+      votersFor(recording, { leader, term, event }),
+    );
+    const voters = firstVoters.filter((voter) => secondVoters.includes(voter));
     const title = say`${first} and ${replica} both won term ${term}`;
-    const detail = say`${first} has the votes of ${listOf(ofFirst)}; ${replica} has those of ${listOf(ofSecond)}.`;
+    const detail = say`${first} has the votes of ${formatList(firstVoters)}; ${replica} has those of ${formatList(secondVoters)}.`;
     return [{ kind: "two-leaders", name: "Two leaders", event, title, detail, term, leaders, voters }];
   });
 }
@@ -79,21 +81,21 @@ function votersFor(
  * Finds acknowledged writes at whose index a leader has committed a different entry. Writes that appear in the log more
  * than once are not checked.
  */
-function lostWrites(recording: Recording): readonly Harm[] {
+function lostWrites(recording: Recording): readonly Anomaly[] {
   const { entries, operations } = recording;
   const repeated = new Set(entries.repeated.map(({ entry }) => entry.operation));
   const acknowledged = new Map<TracedOperation, number>();
   const state = new RunState();
-  const harms: Harm[] = [];
+  const anomalies: Anomaly[] = [];
   for (let event = 1; event <= recording.eventCount; event++) {
-    const happened = recording.event(event);
-    state.apply(happened);
-    if (happened.type === "client-return" && happened.outcome === "ok" && !repeated.has(happened.operation)) {
-      const [operation, origin] = [operations.of(happened.operation), entries.ofOperation(happened.operation)];
+    const current = recording.event(event);
+    state.apply(current);
+    if (current.type === "client-return" && current.outcome === "ok" && !repeated.has(current.operation)) {
+      const [operation, origin] = [operations.of(current.operation), entries.ofOperation(current.operation)];
       if (operation !== undefined && origin !== undefined) acknowledged.set(operation, origin.entry.index);
     }
-    if (happened.type !== "state" || happened.commitIndex === undefined) continue;
-    const { replica: member, commitIndex } = happened;
+    if (current.type !== "state" || current.commitIndex === undefined) continue;
+    const { replica: member, commitIndex } = current;
     if (state.roleOf(member) !== "leader") continue;
     for (const [operation, index] of acknowledged) {
       const entry = index <= commitIndex ? state.replica(member)?.log?.entryAt(index) : undefined;
@@ -101,20 +103,22 @@ function lostWrites(recording: Recording): readonly Harm[] {
       acknowledged.delete(operation);
       const title = say`${code(writeText(operation))} was acknowledged, and is gone`;
       const detail = say`${operation.invoked.client} was told that the write succeeded. The write was entry ${index}, and ${member} has committed another entry there.`;
-      harms.push({ kind: "lost-write", name: "Lost write", event, title, detail, operation, member, index });
+      anomalies.push({ kind: "lost-write", name: "Lost write", event, title, detail, operation, member, index });
     }
   }
-  return harms;
+  return anomalies;
 }
 
 /** A read is stale when a put was acknowledged before it began, and the value read is older than that put. */
-function staleReads(recording: Recording): readonly Harm[] {
+function staleReads(recording: Recording): readonly Anomaly[] {
   const byKey = Map.groupBy(recording.operations.all, ({ invoked }) => invoked.key);
   // Check only keys that use just put and get, because other operations make a value's origin ambiguous.
-  const plain = [...byKey.values()].filter((all) => all.every(({ invoked }) => /^(put|get)$/.test(invoked.name)));
-  return plain.flatMap((all) => {
+  const putGetHistories = [...byKey.values()].filter((all) =>
+    all.every(({ invoked }) => /^(put|get)$/.test(invoked.name)),
+  );
+  return putGetHistories.flatMap((all) => {
     const puts = all.filter(({ invoked }) => invoked.name === "put");
-    return all.flatMap((operation): Harm[] => {
+    return all.flatMap((operation): Anomaly[] => {
       const { invoked, returned, returnedEvent: event } = operation;
       if (invoked.name !== "get" || returned?.outcome !== "ok" || event === undefined) return [];
       const sources = puts.filter((put) => put.invoked.value === returned.value && put.event < event);
@@ -122,7 +126,7 @@ function staleReads(recording: Recording): readonly Harm[] {
         (put) => precedes(put, operation) && sources.every((source) => precedes(source, put)),
       );
       if (newer === undefined) return [];
-      const member = memberAsked(recording, operation, event);
+      const member = contactedMember(recording, operation, event);
       const title = say`${invoked.client} read ${code(valueText(returned.value))} after ${code(writeText(newer))} was acknowledged`;
       const ms = Math.round(invoked.at - (newer.returned?.at ?? 0));
       const detail = say`${newer.invoked.client} got the acknowledgement ${ms} ms before ${invoked.client} sent the read.`;

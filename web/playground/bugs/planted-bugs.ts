@@ -2,7 +2,7 @@
 // patches them into the worker's bundle, and fails if a patch doesn't apply.
 
 /** A patch of the source that is inactive until its bug is switched on. */
-interface Switch {
+interface SourcePatch {
   /** Relative to the project's root. */
   readonly file: string;
   /** Must occur exactly once in the file. */
@@ -16,7 +16,7 @@ interface PlantedBug {
   readonly title: string;
   /** The section of the paper that forbids it. */
   readonly rule: string;
-  readonly switches: readonly Switch[];
+  readonly switches: readonly SourcePatch[];
 }
 
 /** The expression with which patched code tests whether a bug is switched on. */
@@ -33,7 +33,7 @@ const oneVoteAsserted = {
  * With a bug enabled, invariant violations are reported instead of thrown, so that the run continues until the
  * user-visible failure occurs.
  */
-const toleratedRules: readonly Switch[] = [
+const toleratedRules: readonly SourcePatch[] = [
   {
     file: "src/lab/simulator/invariants/ground-truth.ts",
     find: 'throw new RuleBroken("ghost", rule, detail);',
@@ -110,4 +110,4 @@ export const plantedBugs: readonly PlantedBug[] = [
 ];
 
 /** All patches of the source. */
-export const switches: readonly Switch[] = [...toleratedRules, ...plantedBugs.flatMap((bug) => bug.switches)];
+export const switches: readonly SourcePatch[] = [...toleratedRules, ...plantedBugs.flatMap((bug) => bug.switches)];

@@ -1,12 +1,12 @@
 // The first election of a cluster.
-import { actsFrom } from "../acts.ts";
+import { parseActions } from "../acts.ts";
 import type { Lesson } from "./lesson.ts";
 
 export const election: Lesson = {
   name: "election",
   title: "Electing a leader",
   // Two votes are late, so that a3 visibly wins without them.
-  plan: { seed: "1", size: 5, acts: actsFrom("delay:a4>a3*2:60@618 delay:a5>a3*2:60@618") },
+  plan: { seed: "1", size: 5, acts: parseActions("delay:a4>a3*2:60@618 delay:a5>a3*2:60@618") },
   questions: [
     {
       story: [

@@ -1,5 +1,5 @@
 // Fencing: the holder of a lock stalls, loses the lock, and writes late.
-import { actsFrom } from "../acts.ts";
+import { parseActions } from "../acts.ts";
 import type { Lesson } from "./lesson.ts";
 
 export const fencing: Lesson = {
@@ -8,7 +8,7 @@ export const fencing: Lesson = {
   plan: {
     seed: "1",
     size: 5,
-    acts: actsFrom(
+    acts: parseActions(
       "lease:a3:1:2@900 lock:a3:job:1@1000 lease:a3:2:9@3900 lock:a3:job:2@4500 fenced:a3:job:2:file:new@4800 fenced:a3:job:1:file:old@5000",
     ),
   },

@@ -1,5 +1,5 @@
 // Figure 8 of the Raft paper: an entry of an older term is on a majority of disks, and is lost all the same.
-import { actsFrom } from "../acts.ts";
+import { parseActions } from "../acts.ts";
 import { type Lesson, withSingleEntries } from "./lesson.ts";
 
 export const figure8: Lesson = {
@@ -9,7 +9,7 @@ export const figure8: Lesson = {
     seed: "1",
     size: 5,
     opened: withSingleEntries("1"),
-    acts: actsFrom(
+    acts: parseActions(
       "campaign:a1@100 cut:a1+a2@1600 put:a1:k0:fig@1620 crash:a1@1690 campaign:a5@2205 cut:a5@2300 crash:a5@2330 " +
         "heal:all@2400 restart:a1@2400 campaign:a1@2805 campaign:a1@2850 cut:a1@3030 crash:a1@3030 " +
         "heal:all@3060 restart:a5@3060 campaign:a5@3470 campaign:a5@3530",

@@ -1,8 +1,8 @@
 // A lesson in progress. It plays the story up to a question, holds time there until the visitor answers, and then plays
 // the outcome. A lesson's texts are true of its own run only. As soon as the playground shows another run, the phase is
 // "left", and no text or answer applies.
-import { type Act, describeAct, formatAct } from "../acts.ts";
-import { keyOf, type Plan } from "../plan.ts";
+import { describeAction, formatAction, type UserAction } from "../acts.ts";
+import { type Plan, planKey } from "../plan.ts";
 import type { Guide, Playground } from "../playground.ts";
 import type { Caption, Lesson, LessonQuestion } from "./lesson.ts";
 
@@ -32,7 +32,7 @@ export class LessonRun implements Guide {
 
   private constructor(playground: Playground, progress: Progress) {
     this.#playground = playground;
-    this.#key = keyOf(progress.lesson.plan);
+    this.#key = planKey(progress.lesson.plan);
     this.#progress = progress;
   }
 
@@ -51,8 +51,8 @@ export class LessonRun implements Guide {
     { plan, at }: { readonly plan: Plan; readonly at: number },
   ): LessonRun {
     const run = new LessonRun(playground, progress);
-    const isOwnRun = keyOf(plan) === run.#key;
-    playground.follow(run);
+    const isOwnRun = planKey(plan) === run.#key;
+    playground.setGuide(run);
     playground.isPlaying = isOwnRun;
     playground.open(plan, isOwnRun ? Math.max(at, run.#startMs) : at);
     return run;
@@ -93,8 +93,11 @@ export class LessonRun implements Guide {
 
   /** The visitor's changes to the lesson's acts: "crash a3", "undo heal". */
   get changes(): readonly string[] {
-    const [own, shown] = [this.#progress.lesson.plan.acts, this.#playground.plan.acts];
-    return [...without(shown, own).map(describeAct), ...without(own, shown).map((act) => `undo ${describeAct(act)}`)];
+    const [original, shown] = [this.#progress.lesson.plan.acts, this.#playground.plan.acts];
+    return [
+      ...without(shown, original).map(describeAction),
+      ...without(original, shown).map((act) => `undo ${describeAction(act)}`),
+    ];
   }
 
   get horizonMs(): number {
@@ -105,19 +108,19 @@ export class LessonRun implements Guide {
   momentAfter(realMs: number): number | undefined {
     if (this.#hasLeft) return undefined;
     const { at } = this.#playground;
-    const { story, at: asked, until } = this.question;
-    if (at >= asked) {
-      const lastsMs = Math.min(OUTCOME.msMax, Math.max(OUTCOME.msMin, (until - asked) * OUTCOME.slowdown));
-      return at + ((until - asked) * realMs) / lastsMs;
+    const { story, at: questionAt, until } = this.question;
+    if (at >= questionAt) {
+      const lastsMs = Math.min(OUTCOME.msMax, Math.max(OUTCOME.msMin, (until - questionAt) * OUTCOME.slowdown));
+      return at + ((until - questionAt) * realMs) / lastsMs;
     }
     const { caption } = this;
     if (caption === undefined) return undefined;
-    const end = story.find((next) => next.at > at)?.at ?? asked;
+    const end = story.find((next) => next.at > at)?.at ?? questionAt;
     const lastsMs = CAPTION_MS + CHARACTER_MS * caption.text.length;
     return Math.min(end, at + ((end - caption.at) * realMs) / lastsMs);
   }
 
-  arrive(): void {
+  onHorizonReached(): void {
     if (this.#progress.answer !== undefined) this.#isExplained = true;
   }
 
@@ -157,11 +160,11 @@ export class LessonRun implements Guide {
 
   /** Ends the lesson, and lets the user explore the displayed run. */
   end(): void {
-    this.#playground.follow(undefined);
+    this.#playground.setGuide(undefined);
   }
 
   get #hasLeft(): boolean {
-    return keyOf(this.#playground.plan) !== this.#key;
+    return planKey(this.#playground.plan) !== this.#key;
   }
 
   get #startMs(): number {
@@ -174,7 +177,7 @@ export class LessonRun implements Guide {
   }
 }
 
-function without(acts: readonly Act[], others: readonly Act[]): readonly Act[] {
-  const known = new Set(others.map(formatAct));
-  return acts.filter((act) => !known.has(formatAct(act)));
+function without(acts: readonly UserAction[], others: readonly UserAction[]): readonly UserAction[] {
+  const known = new Set(others.map(formatAction));
+  return acts.filter((act) => !known.has(formatAction(act)));
 }

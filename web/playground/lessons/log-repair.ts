@@ -1,5 +1,5 @@
 // Log repair: a leader that was cut off holds entries that never committed.
-import { actsFrom } from "../acts.ts";
+import { parseActions } from "../acts.ts";
 import type { Lesson } from "./lesson.ts";
 
 export const logRepair: Lesson = {
@@ -8,7 +8,7 @@ export const logRepair: Lesson = {
   plan: {
     seed: "1",
     size: 5,
-    acts: actsFrom(
+    acts: parseActions(
       "put:a3:k0:fig@900 cut:a1+a3@1100 put:a3:k0:kiwi@1200 put:a3:k1:plum@1410 put:a4:k0:lime@1900 heal:all@3000",
     ),
   },

@@ -1,5 +1,5 @@
 // A split vote: two candidates in the same term, and neither wins.
-import { actsFrom } from "../acts.ts";
+import { parseActions } from "../acts.ts";
 import type { Lesson } from "./lesson.ts";
 
 export const splitVote: Lesson = {
@@ -8,7 +8,7 @@ export const splitVote: Lesson = {
   plan: {
     seed: "1",
     size: 4,
-    acts: actsFrom("campaign:a1@300 campaign:a2@300 delay:a1>a4*2:60@344 delay:a2>a3*2:60@344"),
+    acts: parseActions("campaign:a1@300 campaign:a2@300 delay:a1>a4*2:60@344 delay:a2>a3*2:60@344"),
   },
   questions: [
     {

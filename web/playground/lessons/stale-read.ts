@@ -1,5 +1,5 @@
 // A deposed leader still stores the old value, and doesn't serve it.
-import { actsFrom } from "../acts.ts";
+import { parseActions } from "../acts.ts";
 import type { Lesson } from "./lesson.ts";
 
 export const staleRead: Lesson = {
@@ -8,7 +8,7 @@ export const staleRead: Lesson = {
   plan: {
     seed: "1",
     size: 5,
-    acts: actsFrom("put:a3:k0:fig@900 pause:a3@1100 cut:a3@1100 put:a4:k0:lime@1900 resume:a3@2100 get:a3:k0@2120"),
+    acts: parseActions("put:a3:k0:fig@900 pause:a3@1100 cut:a3@1100 put:a4:k0:lime@1900 resume:a3@2100 get:a3:k0@2120"),
   },
   questions: [
     {

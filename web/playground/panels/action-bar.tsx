@@ -1,15 +1,15 @@
 // The action bar below the stage: a few suggested actions, or all actions on the selection.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { type Act, parseAct } from "../acts.ts";
+import { parseAction, type UserAction } from "../acts.ts";
 import type { Playground } from "../playground.ts";
-import type { Chip, Moment } from "../stage/moment.ts";
+import type { MessageChip, Moment } from "../stage/moment.ts";
 import {
-  actsOn,
-  actsOnAll,
-  actsOnLink,
-  actsOnMessage,
+  clusterActions,
+  linkActions,
+  memberActions,
   memberToAsk,
+  messageActions,
   type Selection,
   type Suggestion,
   suggestionsFor,
@@ -18,7 +18,7 @@ import {
 export interface ActionBarProps {
   readonly playground: Playground;
   readonly moment: Moment;
-  readonly chips: readonly Chip[];
+  readonly chips: readonly MessageChip[];
   readonly selection: Selection | undefined;
   readonly clear: () => void;
 }
@@ -26,18 +26,18 @@ export interface ActionBarProps {
 export function ActionBar({ playground, moment, chips, selection, clear }: ActionBarProps): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   const choice = suggestionsForSelection({ playground, moment, chips, selection });
-  const isAboutAll = choice.about === "Try";
-  const act = (done: readonly Act[]) => {
-    playground.act(...done);
+  const isClusterWide = choice.about === "Try";
+  const act = (actions: readonly UserAction[]) => {
+    playground.act(...actions);
     if (selection?.kind !== "member") clear();
   };
-  const button = ({ label, acts: done, refusal }: Suggestion) => (
+  const button = ({ label, acts: actions, refusal }: Suggestion) => (
     <button
       key={label}
       type="button"
       class="button"
       onClick={() => {
-        if (refusal === undefined) act(done);
+        if (refusal === undefined) act(actions);
         else playground.showNotice(refusal);
       }}
     >
@@ -49,7 +49,7 @@ export function ActionBar({ playground, moment, chips, selection, clear }: Actio
       <div class="choices">
         <span class="quiet about">{choice.about}</span>
         {choice.all.map(button)}
-        {isAboutAll ? (
+        {isClusterWide ? (
           <button type="button" class="button plain" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
             {isOpen ? "Less" : "More"}
           </button>
@@ -58,12 +58,12 @@ export function ActionBar({ playground, moment, chips, selection, clear }: Actio
             Done
           </button>
         )}
-        {isAboutAll && !isOpen && <span class="quiet hint">or drag across a link to cut it</span>}
+        {isClusterWide && !isOpen && <span class="quiet hint">or drag across a link to cut it</span>}
       </div>
-      {isAboutAll && isOpen && (
+      {isClusterWide && isOpen && (
         <div class="choices">
           <WriteForm moment={moment} act={act} />
-          {actsOnAll(moment, playground.plan.acts).map(button)}
+          {clusterActions(moment, playground.plan.acts).map(button)}
         </div>
       )}
     </section>
@@ -76,18 +76,18 @@ function WriteForm({
   act,
 }: {
   readonly moment: Moment;
-  readonly act: (done: readonly Act[]) => void;
+  readonly act: (actions: readonly UserAction[]) => void;
 }): JSX.Element {
   const [text, setText] = useState("k0=hello");
   const [, key = "", value = ""] = /^(k\d{1,9})=(.*)$/s.exec(text.trim()) ?? [];
   const at = Math.round(moment.at * 1000) / 1000;
-  const done = key === "" ? undefined : { verb: "put" as const, args: [memberToAsk(moment), key, value], at };
+  const putAction = key === "" ? undefined : { verb: "put" as const, args: [memberToAsk(moment), key, value], at };
   return (
     <form
       class="write"
       onSubmit={(event) => {
         event.preventDefault();
-        if (done !== undefined) act([done]);
+        if (putAction !== undefined) act([putAction]);
       }}
     >
       <input
@@ -95,23 +95,23 @@ function WriteForm({
         value={text}
         maxLength={200}
         spellcheck={false}
-        aria-invalid={done === undefined}
+        aria-invalid={putAction === undefined}
         aria-describedby="write-help"
         onInput={({ currentTarget }) => setText(currentTarget.value)}
       />
-      <button type="submit" class="button" disabled={done === undefined}>
+      <button type="submit" class="button" disabled={putAction === undefined}>
         Write
       </button>
       <span id="write-help" class="quiet" role="status">
-        {done === undefined && "Keys here are k0, k1, k2 and so on: try k0=alice"}
+        {putAction === undefined && "Keys here are k0, k1, k2 and so on: try k0=alice"}
       </span>
     </form>
   );
 }
 
 /** The act that cuts a link when the visitor drags across it. */
-export function cutAt(moment: Moment, link: { readonly from: string; readonly to: string }): Act | undefined {
-  return parseAct(`cut:${link.from}-${link.to}@${Math.round(moment.at * 1000) / 1000}`);
+export function cutAt(moment: Moment, link: { readonly from: string; readonly to: string }): UserAction | undefined {
+  return parseAction(`cut:${link.from}-${link.to}@${Math.round(moment.at * 1000) / 1000}`);
 }
 
 /** The acts that apply to the selected member, link or message. Without a selection, they apply to the cluster. */
@@ -121,11 +121,12 @@ function suggestionsForSelection({ playground, moment, chips, selection }: Omit<
 } {
   const { recording, plan } = playground;
   const { acts } = plan;
-  if (selection?.kind === "member") return { about: selection.member, all: actsOn(selection.member, moment, acts) };
+  if (selection?.kind === "member")
+    return { about: selection.member, all: memberActions(selection.member, moment, acts) };
   if (selection?.kind === "link") {
-    return { about: `${selection.from} – ${selection.to}`, all: actsOnLink(selection, moment) };
+    return { about: `${selection.from} – ${selection.to}`, all: linkActions(selection, moment) };
   }
   const chip = selection?.kind === "message" ? chips.find(({ id }) => id === selection.id) : undefined;
-  if (chip !== undefined) return { about: `${chip.from} → ${chip.to}`, all: actsOnMessage(moment, recording, chip) };
+  if (chip !== undefined) return { about: `${chip.from} → ${chip.to}`, all: messageActions(moment, recording, chip) };
   return { about: "Try", all: suggestionsFor(moment, { recording, chips, acts }) };
 }

@@ -1,9 +1,9 @@
 // The playback controls: play, step, speed, and jumps to the next election, commit or violation.
 import type { JSX } from "preact";
-import type { Goal } from "../navigation.ts";
+import type { SeekTarget } from "../navigation.ts";
 import { type Playground, SPEEDS } from "../playground.ts";
 
-const GOALS: readonly (readonly [key: string, goal: Goal])[] = [
+const GOALS: readonly (readonly [key: string, goal: SeekTarget])[] = [
   ["E", "election"],
   ["C", "commit"],
   ["V", "violation"],

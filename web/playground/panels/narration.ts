@@ -3,7 +3,7 @@
 import { useMemo } from "preact/hooks";
 import { type Headline, headline, type Story, violationStory } from "../../../src/lab/explain/index.ts";
 import { demonstrationOf, stepsOf } from "../bugs/demonstrations.ts";
-import { type Harm, harmsOf } from "../bugs/harm.ts";
+import { type Anomaly, findAnomalies } from "../bugs/harm.ts";
 import type { Plan } from "../plan.ts";
 import type { Playground } from "../playground.ts";
 import { withoutHousekeeping } from "../stage/log-columns.ts";
@@ -17,37 +17,45 @@ export interface Narration {
   /** The explanation of the violation, while the violation is the headline. */
   readonly broken: Story | undefined;
   /** The user-visible failures up to the displayed time. */
-  readonly harms: readonly Harm[];
+  readonly harms: readonly Anomaly[];
 }
 
-export function useNarration({ recording, plan, violation: ending }: Playground, { event, at }: Moment): Narration {
+export function useNarration(
+  { recording, plan, violation: fatalViolation }: Playground,
+  { event, at }: Moment,
+): Narration {
   const [first] = recording.violations;
   const isBroken = first !== undefined && first.event <= event;
   // Every user-visible failure implies an invariant violation, so skip the search until there is one.
-  const found = useMemo(
-    () => (isBroken ? { story: violationStory(recording), harms: harmsOf(recording) } : undefined),
+  const analysis = useMemo(
+    () => (isBroken ? { story: violationStory(recording), harms: findAnomalies(recording) } : undefined),
     [recording, recording.eventCount, isBroken],
   );
-  const said = useMemo(
+  const eventHeadline = useMemo(
     () => (event === 0 ? undefined : withoutHousekeeping(headline(recording, event))),
     [recording, event],
   );
-  const harms = found?.harms.filter((each) => each.event <= event) ?? [];
-  const [harm] = harms;
-  if (harm !== undefined) return { headline: harm, badge: harm.name, broken: undefined, harms };
-  const isNews = at === first?.violation.at || (ending !== undefined && at >= ending.at);
-  const broken = isNews ? found?.story : undefined;
-  return { headline: broken ?? (said && withStep(said, plan, at)), badge: found?.story?.badge, broken, harms };
+  const anomalies = analysis?.harms.filter((each) => each.event <= event) ?? [];
+  const [anomaly] = anomalies;
+  if (anomaly !== undefined) return { headline: anomaly, badge: anomaly.name, broken: undefined, harms: anomalies };
+  const isAtViolation = at === first?.violation.at || (fatalViolation !== undefined && at >= fatalViolation.at);
+  const brokenRuleStory = isAtViolation ? analysis?.story : undefined;
+  return {
+    headline: brokenRuleStory ?? (eventHeadline && withDemoCaption(eventHeadline, plan, at)),
+    badge: analysis?.story?.badge,
+    broken: brokenRuleStory,
+    harms: anomalies,
+  };
 }
 
 /**
  * Replaces the headline's second line with the current caption in a demonstration, and otherwise omits it if a bug is
  * injected. The default line describes what correct Raft does next, which may then be wrong.
  */
-function withStep(said: Headline, plan: Plan, at: number): Headline {
+function withDemoCaption(base: Headline, plan: Plan, at: number): Headline {
   const hasBug = plan.bug !== undefined;
-  const prepared = demonstrationOf(plan);
-  const [, step] = (prepared && stepsOf(prepared, hasBug).findLast(([from]) => from <= at)) ?? [];
-  if (step !== undefined) return { title: said.title, detail: [step] };
-  return hasBug ? { title: said.title } : said;
+  const demonstration = demonstrationOf(plan);
+  const [, step] = (demonstration && stepsOf(demonstration, hasBug).findLast(([from]) => from <= at)) ?? [];
+  if (step !== undefined) return { title: base.title, detail: [step] };
+  return hasBug ? { title: base.title } : base;
 }

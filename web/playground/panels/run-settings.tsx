@@ -16,7 +16,7 @@ export function RunSettingsPanel({
   readonly files: RunFiles;
 }): JSX.Element {
   const { seed, size } = playground.plan;
-  const begin = (change: { readonly seed?: string; readonly size?: number }) => {
+  const startRun = (change: { readonly seed?: string; readonly size?: number }) => {
     playground.open({ seed, size, acts: [], hasWriter: true, ...change }, 0);
     playground.isPlaying = true;
   };
@@ -27,7 +27,7 @@ export function RunSettingsPanel({
         <select
           aria-label="Members"
           value={size}
-          onChange={({ currentTarget }) => begin({ size: Number(currentTarget.value) })}
+          onChange={({ currentTarget }) => startRun({ size: Number(currentTarget.value) })}
         >
           {SIZES.map((each) => (
             <option key={each} value={each}>
@@ -41,7 +41,7 @@ export function RunSettingsPanel({
             value={seed}
             maxLength={20}
             size={5}
-            onChange={({ currentTarget }) => begin({ seed: currentTarget.value.trim() || "1" })}
+            onChange={({ currentTarget }) => startRun({ seed: currentTarget.value.trim() || "1" })}
           />
         </label>
       </div>

@@ -11,11 +11,11 @@ import {
   why,
 } from "../../../src/lab/explain/index.ts";
 import { Causes } from "../../shared/causes.tsx";
-import { Words } from "../../shared/words.tsx";
-import { describeAct } from "../acts.ts";
+import { PhraseText } from "../../shared/words.tsx";
+import { describeAction } from "../acts.ts";
 import { demonstrationOf } from "../bugs/demonstrations.ts";
 import { plantedBugs } from "../bugs/planted-bugs.ts";
-import { keyOf } from "../plan.ts";
+import { planKey } from "../plan.ts";
 import type { Branch, Playground } from "../playground.ts";
 import { isHousekeeping } from "../stage/log-columns.ts";
 import { candidateOf, type Moment } from "../stage/moment.ts";
@@ -34,7 +34,7 @@ export function SidePanel({
   moment,
   selection,
   files,
-  broken,
+  brokenRuleStory,
   children,
 }: {
   readonly playground: Playground;
@@ -42,28 +42,28 @@ export function SidePanel({
   readonly selection: Selection | undefined;
   readonly files: RunFiles;
   /** The explanation of the invariant violation, while that violation is displayed. */
-  readonly broken: Story | undefined;
+  readonly brokenRuleStory: Story | undefined;
   /** Content for the top of the panel, such as the list of lessons. */
   readonly children?: ComponentChildren;
 }): JSX.Element {
   const { recording, branches, plan } = playground;
   const explained = useExplanation(recording, moment, selection);
   // A broken rule is shown with its causes.
-  const explanation = selection === undefined && broken !== undefined ? broken : explained;
+  const explanation = selection === undefined && brokenRuleStory !== undefined ? brokenRuleStory : explained;
   const goTo = (event: number) => playground.goTo(recording.event(event).at);
   const reasons = explanation && (
-    <section class={explanation === broken ? "why story" : "why"}>
+    <section class={explanation === brokenRuleStory ? "why story" : "why"}>
       <h2>
-        <Words phrase={explanation.question} />
+        <PhraseText phrase={explanation.question} />
       </h2>
-      <Causes steps={explanation.steps} withTimes={explanation === broken} goTo={goTo} />
+      <Causes steps={explanation.steps} withTimes={explanation === brokenRuleStory} goTo={goTo} />
     </section>
   );
   return (
     <aside class="panel side" aria-label="Explanation">
       {children !== undefined && <div class="tutor">{children}</div>}
       <div class="told">
-        {explanation === broken && reasons}
+        {explanation === brokenRuleStory && reasons}
         <section>
           <h2>What happens</h2>
           <EventList
@@ -74,7 +74,7 @@ export function SidePanel({
             linesAfter={playground.isFutureHidden ? 0 : LINES_AFTER}
           />
         </section>
-        {explanation !== broken && reasons}
+        {explanation !== brokenRuleStory && reasons}
         {(branches.length > 1 || plan.opened !== undefined) && <Branches playground={playground} />}
         <RunSettingsPanel playground={playground} files={files} />
       </div>
@@ -94,8 +94,8 @@ function Branches({ playground }: { readonly playground: Playground }): JSX.Elem
     <section class="branches">
       <h2>Branches</h2>
       <ol>
-        {branches.map((branch, place) => (
-          <li key={keyOf(branch.plan)}>
+        {branches.map((branch, index) => (
+          <li key={planKey(branch.plan)}>
             <button
               type="button"
               class="branch"
@@ -103,7 +103,7 @@ function Branches({ playground }: { readonly playground: Playground }): JSX.Elem
               onClick={() => playground.open(branch.plan, branch.at)}
             >
               <span class="name">{branchName(branch, branches)}</span>
-              <span class="outcome">{outcomes[place]}</span>
+              <span class="outcome">{outcomes[index]}</span>
             </button>
           </li>
         ))}
@@ -115,19 +115,19 @@ function Branches({ playground }: { readonly playground: Playground }): JSX.Elem
 /** Names a branch after its actions, such as "Crash a1". The seed is added if the branches' settings differ. */
 function branchName({ plan }: Branch, branches: readonly Branch[]): string {
   const { seed, size, acts, opened, bug } = plan;
-  const prepared = demonstrationOf(plan);
-  const planted = plantedBugs.find(({ name }) => name === (prepared?.bug ?? bug));
-  if (planted !== undefined && (prepared !== undefined || acts.length === 0))
-    return bug === undefined ? `Without the bug: ${planted.title}` : planted.title;
-  const isAlike = branches.every((other) => other.plan.seed === seed && other.plan.size === size);
+  const demonstration = demonstrationOf(plan);
+  const injectedBug = plantedBugs.find(({ name }) => name === (demonstration?.bug ?? bug));
+  if (injectedBug !== undefined && (demonstration !== undefined || acts.length === 0))
+    return bug === undefined ? `Without the bug: ${injectedBug.title}` : injectedBug.title;
+  const hasSameSettings = branches.every((other) => other.plan.seed === seed && other.plan.size === size);
   // Faults usually distinguish branches better than the clients' requests do.
   const faults = acts.filter(({ verb }) => !/^(put|get|swap|watch|renew)$/.test(verb));
   const listed = faults.length > 0 ? faults : acts;
-  const done = listed.length === 0 ? "No changes" : listed.map(describeAct).join(", ");
+  const summary = listed.length === 0 ? "No changes" : listed.map(describeAction).join(", ");
   // Capitalize the first word, unless it is a member name.
-  const text = /^[a-z]\d/.test(done) ? done : `${done[0]?.toUpperCase()}${done.slice(1)}`;
+  const text = /^[a-z]\d/.test(summary) ? summary : `${summary[0]?.toUpperCase()}${summary.slice(1)}`;
   if (opened !== undefined && acts.length === 0) return "Loaded from a file";
-  return isAlike ? text : `${text}, seed ${seed}`;
+  return hasSameSettings ? text : `${text}, seed ${seed}`;
 }
 
 function EventList({
@@ -162,15 +162,15 @@ function EventList({
   if (shown.length === 0) return <p class="quiet">Nothing yet.</p>;
   return (
     <ol class="happenings">
-      {shown.map((line, place) => {
-        const position = first + place;
+      {shown.map((line, index) => {
+        const position = first + index;
         const time = relativeTime(position, current);
         return (
           <li key={`${line.event}/${position}`} data-time={time} aria-current={time === "now" || undefined}>
             <button type="button" class="happening" onClick={() => goTo(line.event)}>
               <span class="at">{(line.at / 1000).toFixed(3)}</span>
               <span>
-                <Words phrase={line.text} />
+                <PhraseText phrase={line.text} />
               </span>
             </button>
           </li>
@@ -199,9 +199,9 @@ function clientRemarks(
 
 /** Housekeeping entries are not listed. */
 function isOfInterest(recording: Recording, { event }: NarrationLine): boolean {
-  const about = recording.event(event);
-  if (about.type !== "state" || about.role !== undefined) return true;
-  const appended = about.log?.flatMap((change) => (change.kind === "append" ? change.entries : [])) ?? [];
+  const traced = recording.event(event);
+  if (traced.type !== "state" || traced.role !== undefined) return true;
+  const appended = traced.log?.flatMap((change) => (change.kind === "append" ? change.entries : [])) ?? [];
   const committed = recording.entries
     .committedBy(event)
     .flatMap((commit) => recording.entries.origin(commit)?.entry ?? []);

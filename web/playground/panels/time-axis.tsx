@@ -6,7 +6,7 @@ import { paintAxis, paintCursor } from "../../shared/timeline/axis.ts";
 import { laneY, paintLanes } from "../../shared/timeline/lanes.ts";
 import { font } from "../../shared/timeline/shapes.ts";
 import { msAt, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
-import { type Act, describeAct, formatAct } from "../acts.ts";
+import { describeAction, formatAction, type UserAction } from "../acts.ts";
 import { demonstrationOf } from "../bugs/demonstrations.ts";
 import type { Playground } from "../playground.ts";
 
@@ -21,11 +21,11 @@ const AXIS_HEIGHT = 22;
 /** Room above the lanes for the cursor's mark. */
 const TOP = 8;
 /** The opacity of the overlay that dims the future. */
-const COVER = 0.55;
+const FUTURE_OVERLAY_OPACITY = 0.55;
 /** The width of a collapsed label, in px. */
 const LABEL_MIN = 10;
 /** A label narrower than this collapses to a marker without text. */
-const WORDS_WIDTH = 56;
+const TEXT_WIDTH_MIN = 56;
 
 export function TimeAxis({
   playground,
@@ -34,7 +34,7 @@ export function TimeAxis({
   readonly playground: Playground;
   readonly members: readonly string[];
 }): JSX.Element {
-  const { recording, at, strip, plan } = playground;
+  const { recording, at, axisRange: strip, plan } = playground;
   const canvas = useRef<HTMLCanvasElement>(null);
   const [width, setWidth] = useState(1000);
   const [palette, setPalette] = useState(readPalette);
@@ -62,7 +62,7 @@ export function TimeAxis({
     const layout = { scale, top: TOP, laneHeight, barHeight: Math.min(8, laneHeight * 0.65), lineWidth: 2.5, members };
     paintLanes(context, palette, recording, layout);
     const now = xAt(scale, at);
-    context.globalAlpha = playground.isFutureHidden ? 1 : COVER;
+    context.globalAlpha = playground.isFutureHidden ? 1 : FUTURE_OVERLAY_OPACITY;
     context.fillStyle = palette.surface;
     context.fillRect(now, TOP, Math.max(0, scale.left + scale.width - now + 1), lanesHeight);
     context.globalAlpha = 1;
@@ -79,11 +79,11 @@ export function TimeAxis({
     context.fillStyle = palette.ink2;
     context.textAlign = "right";
     context.textBaseline = "middle";
-    for (const [place, member] of members.entries()) context.fillText(member, left - 12, laneY(layout, place));
+    for (const [index, member] of members.entries()) context.fillText(member, left - 12, laneY(layout, index));
     paintAxis(context, palette, { scale, labelY: TOP + lanesHeight + 12, withUnit: true });
     paintCursor(context, palette, { scale, ms: at, from: 0, to: TOP + lanesHeight + 2 });
   });
-  const follow = (event: PointerEvent & { readonly currentTarget: HTMLCanvasElement }) => {
+  const seekToPointer = (event: PointerEvent & { readonly currentTarget: HTMLCanvasElement }) => {
     const x = event.clientX - event.currentTarget.getBoundingClientRect().left;
     playground.goTo(Math.max(strip.from, Math.min(strip.to, msAt(scale, x))));
   };
@@ -102,10 +102,10 @@ export function TimeAxis({
         aria-valuetext={`${(at / 1000).toFixed(3)} s`}
         onPointerDown={(event) => {
           event.currentTarget.setPointerCapture(event.pointerId);
-          follow(event);
+          seekToPointer(event);
         }}
         onPointerMove={(event) => {
-          if (event.buttons === 1) follow(event);
+          if (event.buttons === 1) seekToPointer(event);
         }}
       />
     </div>
@@ -119,24 +119,24 @@ function Labels({ playground, scale }: { readonly playground: Playground; readon
   const shown = plan.acts.filter((act) => act.at >= scale.from && act.at <= to);
   const end = scale.left + scale.width + EDGE;
   // Simultaneous acts are offset, so that each stays visible.
-  const places: number[] = [];
+  const labelXs: number[] = [];
   const heading = demonstrationOf(plan) === undefined ? "You changed" : "Script";
   for (const act of shown) {
-    places.push(Math.max(xAt(scale, act.at), (places.at(-1) ?? Number.NEGATIVE_INFINITY) + LABEL_MIN + 3));
+    labelXs.push(Math.max(xAt(scale, act.at), (labelXs.at(-1) ?? Number.NEGATIVE_INFINITY) + LABEL_MIN + 3));
   }
   return (
     <ol class="labels" aria-label={heading}>
       <span class="quiet" aria-hidden="true">
         {heading}
       </span>
-      {shown.map((act, place) => {
-        const x = places[place] ?? 0;
-        const room = (places[place + 1] ?? end) - x - 3;
-        const isShort = room < WORDS_WIDTH;
+      {shown.map((act, index) => {
+        const x = labelXs[index] ?? 0;
+        const availableWidth = (labelXs[index + 1] ?? end) - x - 3;
+        const isShort = availableWidth < TEXT_WIDTH_MIN;
         return (
           <li
-            key={formatAct(act)}
-            style={{ left: `${x}px`, "--room": `${Math.max(LABEL_MIN, room)}px` }}
+            key={formatAction(act)}
+            style={{ left: `${x}px`, "--room": `${Math.max(LABEL_MIN, availableWidth)}px` }}
             data-is-short={isShort || undefined}
           >
             <UndoButton act={act} playground={playground} isInFuture={act.at > at} />
@@ -152,21 +152,21 @@ function UndoButton({
   playground,
   isInFuture,
 }: {
-  readonly act: Act;
+  readonly act: UserAction;
   readonly playground: Playground;
   readonly isInFuture: boolean;
 }): JSX.Element {
-  const words = describeAct(act);
+  const description = describeAction(act);
   return (
     <button
       type="button"
       class="undo"
-      title={`${words}, at ${(act.at / 1000).toFixed(3)} s. Click to undo`}
-      aria-label={`Undo: ${words}`}
+      title={`${description}, at ${(act.at / 1000).toFixed(3)} s. Click to undo`}
+      aria-label={`Undo: ${description}`}
       data-is-to-come={isInFuture || undefined}
       onClick={() => playground.undo(act)}
     >
-      {words}
+      {description}
     </button>
   );
 }

@@ -2,25 +2,26 @@
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Recording } from "../../../src/lab/explain/index.ts";
-import type { Harm } from "../bugs/harm.ts";
+import type { Anomaly } from "../bugs/harm.ts";
 import { lockRemarksAt, type Request } from "./requests.ts";
 
 /** Only the newest requests fit. */
-const SHOWN_MAX = 3;
+const LISTED_REQUESTS_MAX = 3;
 
 export function Clients({
   recording,
   event,
   requests,
-  harms,
+  harms: anomalies,
 }: {
   readonly recording: Recording;
   readonly event: number;
   readonly requests: readonly Request[];
-  readonly harms: readonly Harm[];
+  readonly harms: readonly Anomaly[];
 }): JSX.Element {
-  const remarks = useMemo(() => lockRemarksAt(recording, event).slice(-SHOWN_MAX), [recording, event]);
-  const harmTo = ({ operation }: Request) => harms.find((harm) => "operation" in harm && harm.operation === operation);
+  const remarks = useMemo(() => lockRemarksAt(recording, event).slice(-LISTED_REQUESTS_MAX), [recording, event]);
+  const anomalyFor = ({ operation }: Request) =>
+    anomalies.find((anomaly) => "operation" in anomaly && anomaly.operation === operation);
   return (
     <section class="clients" aria-label="Clients">
       <span class="quiet">Clients</span>
@@ -29,10 +30,10 @@ export function Clients({
           <li key={remark}>{remark}</li>
         ))}
         {requests
-          .slice(-SHOWN_MAX)
+          .slice(-LISTED_REQUESTS_MAX)
           .toReversed()
           .map((request) => (
-            <Client key={request.operation.invoked.client} request={request} harm={harmTo(request)} />
+            <Client key={request.operation.invoked.client} request={request} harm={anomalyFor(request)} />
           ))}
       </ul>
       {requests.length + remarks.length === 0 && <span class="quiet">no request yet</span>}
@@ -40,7 +41,7 @@ export function Clients({
   );
 }
 
-function Client({ request, harm }: { readonly request: Request; readonly harm: Harm | undefined }): JSX.Element {
+function Client({ request, harm }: { readonly request: Request; readonly harm: Anomaly | undefined }): JSX.Element {
   const { operation, text, member, answer } = request;
   return (
     <li data-is-waiting={answer === undefined || undefined} data-is-harm={harm !== undefined || undefined}>

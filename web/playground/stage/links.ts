@@ -26,12 +26,12 @@ export function pathOf({ x, fromY, toY, depth }: Arc): string {
   return `M${x} ${fromY}C${x - depth} ${fromY} ${x - depth} ${toY} ${x} ${toY}`;
 }
 
-/** Returns the point at the fraction `share` (0 to 1) along the arc. */
-export function pointOn({ x, fromY, toY, depth }: Arc, share: number): { readonly x: number; readonly y: number } {
-  const rest = 1 - share;
-  const bend = 3 * rest * share;
-  const ends = (share ** 2 * 3 - 2 * share ** 3) * (toY - fromY);
-  return { x: x - depth * bend, y: fromY + ends };
+/** Returns the point at the fraction `fraction` (0 to 1) along the arc. */
+export function pointOn({ x, fromY, toY, depth }: Arc, fraction: number): { readonly x: number; readonly y: number } {
+  const rest = 1 - fraction;
+  const bend = 3 * rest * fraction;
+  const offsetY = (fraction ** 2 * 3 - 2 * fraction ** 3) * (toY - fromY);
+  return { x: x - depth * bend, y: fromY + offsetY };
 }
 
 /** Whether the network carries nothing from one member to another. */
@@ -43,12 +43,12 @@ export function isCut(partition: PartitionView | undefined, from: string, to: st
 }
 
 /** The members that can't exchange messages with a majority of the voters. */
-export function cutOffFrom(
+export function membersWithoutQuorum(
   partition: PartitionView | undefined,
   { members, voters }: { readonly members: readonly string[]; readonly voters: readonly string[] },
 ): ReadonlySet<string> {
   if (partition === undefined) return new Set();
-  const isOnSide = (one: string, other: string) => !isCut(partition, one, other) && !isCut(partition, other, one);
-  const reached = (member: string) => voters.filter((voter) => isOnSide(member, voter)).length;
-  return new Set(members.filter((member) => reached(member) * 2 <= voters.length));
+  const areConnected = (one: string, other: string) => !isCut(partition, one, other) && !isCut(partition, other, one);
+  const countReachable = (member: string) => voters.filter((voter) => areConnected(member, voter)).length;
+  return new Set(members.filter((member) => countReachable(member) * 2 <= voters.length));
 }

@@ -18,7 +18,7 @@ const ENTRY_WIDTH = 66;
 const ENTRY_WIDTH_MAX = 118;
 const ENTRY_WIDTH_NARROW = 64;
 const CHARACTER_WIDTH = 7.3;
-const EDGES = 14;
+const ENTRY_PADDING = 14;
 const FOLD_WIDTH = 30;
 const GAP = 5;
 
@@ -29,9 +29,10 @@ export function isHousekeeping({ kind, text = "" }: Pick<TraceEntry, "kind" | "t
 
 /** Rewords a headline about a housekeeping entry in terms that a visitor understands. */
 export function withoutHousekeeping({ title, detail }: Headline): Headline {
-  const isOwn = (part: PhrasePart) => typeof part === "object" && "code" in part && isHousekeeping({ text: part.code });
-  const shown = title.map((part) => (isOwn(part) ? "an internal database entry" : part));
-  return detail === undefined || detail.some(isOwn) ? { title: shown } : { title: shown, detail };
+  const isInternal = (part: PhrasePart) =>
+    typeof part === "object" && "code" in part && isHousekeeping({ text: part.code });
+  const shown = title.map((part) => (isInternal(part) ? "an internal database entry" : part));
+  return detail === undefined || detail.some(isInternal) ? { title: shown } : { title: shown, detail };
 }
 
 /** The columns that fit into `width` px, from old to new. */
@@ -42,15 +43,15 @@ export function columnsFor(
   const all = allColumns(views, { isNarrow });
   const from = all[0]?.from ?? 0;
   const columns: LogColumn[] = [];
-  let room = width;
+  let remainingWidth = width;
   for (const column of all.toReversed()) {
-    if (room < column.width + (column.from === from ? 0 : GAP + FOLD_WIDTH)) {
+    if (remainingWidth < column.width + (column.from === from ? 0 : GAP + FOLD_WIDTH)) {
       const next = columns.at(-1)?.isFolded ? columns.pop() : undefined;
       columns.push(folded({ from, to: (next ?? column).to }));
       break;
     }
     columns.push(column);
-    room -= column.width + GAP;
+    remainingWidth -= column.width + GAP;
   }
   return columns.reverse();
 }
@@ -64,7 +65,7 @@ function allColumns(
   const widths = new Map<number, number>();
   for (const entry of entries) {
     if (isHousekeeping(entry)) continue;
-    const needed = Math.ceil(textOfEntry(entry).length * CHARACTER_WIDTH + EDGES);
+    const needed = Math.ceil(textOfEntry(entry).length * CHARACTER_WIDTH + ENTRY_PADDING);
     const fitting = Math.min(ENTRY_WIDTH_MAX, Math.max(widths.get(entry.index) ?? ENTRY_WIDTH, needed));
     widths.set(entry.index, isNarrow ? ENTRY_WIDTH_NARROW : fitting);
   }
@@ -86,6 +87,6 @@ function folded(indexes: Pick<LogColumn, "from" | "to">): LogColumn {
 }
 
 /** Formats a column's index range, such as "2–8" or "9". */
-export function numbersOf({ from, to }: LogColumn): string {
+export function formatIndexRange({ from, to }: LogColumn): string {
   return from === to ? `${from}` : `${from}–${to}`;
 }

@@ -2,7 +2,7 @@
 import type { Recording } from "../../../src/lab/explain/index.ts";
 import type { RunView, SendEvent, TracedReplica, TraceEntry, TraceRole } from "../../../src/lab/trace/index.ts";
 import { textOfEntry } from "../../shared/log-entry.ts";
-import { cutOffFrom } from "./links.ts";
+import { membersWithoutQuorum } from "./links.ts";
 import { isHousekeeping } from "./log-columns.ts";
 import { Readings } from "./readings.ts";
 
@@ -21,11 +21,11 @@ export interface Moment {
   readonly cutOff: ReadonlySet<string>;
 }
 
-const NOTHING: RunView = { replicas: {}, underway: [], operations: [] };
+const EMPTY_VIEW: RunView = { replicas: {}, underway: [], operations: [] };
 
 export function momentAt(recording: Recording, at: number, readings = new Readings()): Moment {
   const event = recording.eventCount === 0 ? 0 : recording.eventAt(at);
-  const view = event === 0 ? NOTHING : withoutLostDisks(recording.stateAfter(event), readings, at);
+  const view = event === 0 ? EMPTY_VIEW : withoutLostDisks(recording.stateAfter(event), readings, at);
   const members = recording.replicas.filter((id) => {
     const { role, status, term = 0, membership } = view.replicas[id] ?? {};
     if (role === undefined && status !== "dead") return false;
@@ -36,14 +36,14 @@ export function momentAt(recording: Recording, at: number, readings = new Readin
   const leader = leaders.toSorted((one, other) => termOf(view, other) - termOf(view, one))[0];
   const membership = view.replicas[leader ?? members[0] ?? ""]?.membership;
   const voters = membership?.voters ?? members;
-  const cutOff = cutOffFrom(view.partition, { members, voters });
+  const cutOff = membersWithoutQuorum(view.partition, { members, voters });
   return { event, at, view, readings, members, voters, leader, cutOff };
 }
 
 function withoutLostDisks(view: RunView, readings: Readings, at: number): RunView {
   const replicas = Object.entries(view.replicas).map(([id, replica]) => {
     const { log, durable, ...rest } = replica;
-    return [id, readings.of(id, at)?.isDiskLost === true ? rest : replica] as const;
+    return [id, readings.latestAt(id, at)?.isDiskLost === true ? rest : replica] as const;
   });
   return { ...view, replicas: Object.fromEntries(replicas) };
 }
@@ -73,7 +73,7 @@ function termOf(view: RunView, member: string): number {
 }
 
 /** A message that is in flight, or was just lost. */
-export interface Chip {
+export interface MessageChip {
   readonly id: number;
   readonly from: string;
   readonly to: string;
@@ -92,9 +92,9 @@ const CROSS_MS = 25;
 const LOST_SHARE = 0.28;
 
 /** The messages between members that are in flight, or were just lost. */
-export function chipsAt(recording: Recording, { at, event, view, members }: Moment): readonly Chip[] {
+export function messageChipsAt(recording: Recording, { at, event, view, members }: Moment): readonly MessageChip[] {
   const { messages } = recording;
-  const chips: Chip[] = [];
+  const chips: MessageChip[] = [];
   for (const { id, from, to } of view.underway) {
     const row = messages.rowOf(id);
     if (row === undefined || !members.includes(from) || !members.includes(to)) continue;
@@ -102,7 +102,7 @@ export function chipsAt(recording: Recording, { at, event, view, members }: Mome
     // If its arrival isn't simulated yet, assume the usual delay.
     const end = Number.isFinite(endedAt) ? endedAt : sentAt + 20;
     const share = end <= sentAt ? 0 : Math.min(1, (at - sentAt) / (end - sentAt));
-    chips.push({ ...chipOf(recording, row, view), id, from, to, share, isLost: false });
+    chips.push({ ...chipAppearance(recording, row, view), id, from, to, share, isLost: false });
   }
   for (let number = event; number >= 1; number--) {
     const dropped = recording.event(number);
@@ -112,12 +112,12 @@ export function chipsAt(recording: Recording, { at, event, view, members }: Mome
     if (row === undefined || messages.isQuiet.values[row] === 1) continue;
     const { id, from, to } = dropped;
     const share = dropped.reason === "dead" ? 0.93 : LOST_SHARE;
-    chips.push({ ...chipOf(recording, row, view), id, from, to, share, isLost: true });
+    chips.push({ ...chipAppearance(recording, row, view), id, from, to, share, isLost: true });
   }
   return chips;
 }
 
-function chipOf(recording: Recording, row: number, view: RunView): Pick<Chip, "term" | "text" | "form"> {
+function chipAppearance(recording: Recording, row: number, view: RunView): Pick<MessageChip, "term" | "text" | "form"> {
   const { messages } = recording;
   const sent = recording.event(messages.sent.values[row] ?? 1);
   if (sent.type !== "send") return { term: undefined, text: undefined, form: "dot" };

@@ -4,11 +4,11 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import { termColour } from "../../shared/term-colour.ts";
 import type { Selection } from "../suggestions.ts";
 import { type Arc, arcBetween, isCut, pathOf, pointOn } from "./links.ts";
-import { type Chip, isUp, type Moment, roleOf } from "./moment.ts";
+import { isUp, type MessageChip, type Moment, roleOf } from "./moment.ts";
 
 export interface NetworkViewProps {
   readonly moment: Moment;
-  readonly chips: readonly Chip[];
+  readonly chips: readonly MessageChip[];
   readonly selection: Selection | undefined;
   readonly select: (selection: Selection | undefined) => void;
   /** Called when the user drags across a link. `isNext` is true if the same drag has already cut another link. */
@@ -132,14 +132,14 @@ function Link({
   readonly arc: Arc;
 }): JSX.Element {
   const { partition } = moment.view;
-  const [there, back] = [!isCut(partition, from, to), !isCut(partition, to, from)];
-  const works = there && back && isUp(moment, from) && isUp(moment, to);
+  const [forward, back] = [!isCut(partition, from, to), !isCut(partition, to, from)];
+  const works = forward && back && isUp(moment, from) && isUp(moment, to);
   const isSelected = selection?.kind === "link" && selection.from === from && selection.to === to;
   const path = pathOf(arc);
   return (
     <g class="link" data-works={works || undefined} data-is-selected={isSelected || undefined}>
       <path class="line" d={path} />
-      {there !== back && <Arrowhead arc={arc} share={there ? 0.62 : 0.38} isBack={back} />}
+      {forward !== back && <Arrowhead arc={arc} share={forward ? 0.62 : 0.38} isBack={back} />}
       <path class="grip" d={path} data-from={from} data-to={to}>
         <title>{`${from} – ${to}`}</title>
       </path>
@@ -163,7 +163,7 @@ function Arrowhead({
 }
 
 /** The part of its path that a message has travelled. */
-function Trail({ chip, arc }: { readonly chip: Chip; readonly arc: Arc }): JSX.Element | null {
+function Trail({ chip, arc }: { readonly chip: MessageChip; readonly arc: Arc }): JSX.Element | null {
   if (chip.form === "quiet") return null;
   const steps = 16;
   const points = Array.from({ length: steps + 1 }, (_, at) => pointOn(arc, (chip.share * at) / steps));
@@ -176,28 +176,30 @@ function ChipMark({
   arc,
   isNarrow,
 }: {
-  readonly chip: Chip;
+  readonly chip: MessageChip;
   readonly arc: Arc;
   readonly isNarrow: boolean;
 }): JSX.Element {
   const { x, y } = pointOn(arc, chip.share);
   const { text, form } = chip;
-  const at = {
+  const attributes = {
     transform: `translate(${x.toFixed(1)} ${y.toFixed(1)})`,
     "data-colour": termColour(chip.term),
     "data-message": chip.id,
   };
-  if (chip.isLost) return <path class="lost" d="M-5 -5L5 5M5 -5L-5 5" {...at} />;
-  if (form === "quiet") return <circle class="heartbeat" r="2.2" {...at} />;
-  if (text === undefined) return <circle class="dot" r="4.5" {...at} />;
+  if (chip.isLost) return <path class="lost" d="M-5 -5L5 5M5 -5L-5 5" {...attributes} />;
+  if (form === "quiet") return <circle class="heartbeat" r="2.2" {...attributes} />;
+  if (text === undefined) return <circle class="dot" r="4.5" {...attributes} />;
   if (isNarrow)
-    return <rect class={`chip ${form}`} x="-7" y="-7" width="14" height="14" rx={form === "vote" ? 7 : 3} {...at} />;
+    return (
+      <rect class={`chip ${form}`} x="-7" y="-7" width="14" height="14" rx={form === "vote" ? 7 : 3} {...attributes} />
+    );
   const shown = text.length > 11 ? `${text.slice(0, 10)}…` : text;
   const width = form === "entry" ? shown.length * 7.3 + 14 : shown.length * 6.6 + 18;
   return (
     <g
       class={`chip ${form}`}
-      {...at}
+      {...attributes}
       // Clamp the position, so that the label stays inside the stage and doesn't cover the member names.
       transform={`translate(${Math.max(width / 2 - 4, Math.min(x, arc.x - width / 2 - 8)).toFixed(1)} ${y.toFixed(1)})`}
     >

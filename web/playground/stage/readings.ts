@@ -2,7 +2,7 @@
 // that had no effect.
 import type { GaugeReading } from "../../../src/lab/simulator/index.ts";
 
-interface EntryName {
+interface EntryId {
   readonly index: number;
   readonly term: number;
 }
@@ -22,16 +22,16 @@ export class Readings {
     }
   }
 
-  of(member: string, ms: number): GaugeReading | undefined {
+  latestAt(member: string, ms: number): GaugeReading | undefined {
     return this.#byMember.get(member)?.findLast(({ at }) => at <= ms);
   }
 
   /** Whether any member has applied this entry by time `ms` without changing a key. */
-  isIneffective(entry: EntryName, ms: number): boolean {
+  isIneffective(entry: EntryId, ms: number): boolean {
     return (this.#ineffectiveSince.get(entryKey(entry)) ?? Number.POSITIVE_INFINITY) <= ms;
   }
 }
 
-function entryKey({ index, term }: EntryName): string {
+function entryKey({ index, term }: EntryId): string {
   return `${index}@${term}`;
 }

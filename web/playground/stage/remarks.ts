@@ -1,11 +1,11 @@
 // The status note next to a member's log: a failure, a lost disk, a vote count, or the replica count of the last entry.
 import type { TracedReplica, TraceEntry } from "../../../src/lab/trace/index.ts";
 import { entryStatusOf } from "../../shared/log-entry.ts";
-import { type Harm, writeText } from "../bugs/harm.ts";
+import { type Anomaly, writeText } from "../bugs/harm.ts";
 import { isHousekeeping } from "./log-columns.ts";
 import { type Moment, roleOf } from "./moment.ts";
 
-export interface Remark {
+export interface StatusNote {
   readonly text: string;
   /** Drawn as dots, in the colour of `term`. */
   readonly tally?: { readonly count: number; readonly needed: number; readonly term: number | undefined };
@@ -16,45 +16,45 @@ export interface Remark {
  * Returns the most important status note for a member, if any. `hidesVerdicts` omits anything that would reveal the
  * answer to a lesson's question, such as the number of votes needed.
  */
-export function remarkOn(
+export function statusNoteFor(
   member: string,
   moment: Moment,
-  { harms, hidesVerdicts }: { readonly harms: readonly Harm[]; readonly hidesVerdicts: boolean },
-): Remark | undefined {
+  { harms, hidesVerdicts }: { readonly harms: readonly Anomaly[]; readonly hidesVerdicts: boolean },
+): StatusNote | undefined {
   const { view, leader, readings, at } = moment;
   const replica = view.replicas[member];
   if (replica === undefined) return undefined;
-  const [harm] = harms.flatMap((each) => harmText(each, member, moment) ?? []);
-  if (harm !== undefined) return { text: `✕ ${harm}`, isHarm: true };
-  const reading = readings.of(member, at);
+  const [anomaly] = harms.flatMap((each) => anomalyText(each, member, moment) ?? []);
+  if (anomaly !== undefined) return { text: `✕ ${anomaly}`, isHarm: true };
+  const reading = readings.latestAt(member, at);
   if (reading?.isDiskLost === true) return { text: "disk lost" };
   const role = roleOf(replica);
   if (role === "candidate" || role === "pre-candidate") {
     const [count, noun] = [reading?.votes.length ?? 0, role === "candidate" ? "vote" : "pre-vote"];
     if (hidesVerdicts) return { text: `${count} ${noun}${count === 1 ? "" : "s"}` };
-    return tallyOf(moment, { count, noun: `${noun}s`, term: replica.term });
+    return quorumNote(moment, { count, noun: `${noun}s`, term: replica.term });
   }
   const last = replica.log?.entries.at(-1);
-  const standing = last && entryStatusOf(last, replica, view.replicas[leader ?? ""]);
-  if (last !== undefined && standing?.isCommitted === false && !hidesVerdicts) {
-    if (standing.isConflicting) return { text: "not committed" };
+  const status = last && entryStatusOf(last, replica, view.replicas[leader ?? ""]);
+  if (last !== undefined && status?.isCommitted === false && !hidesVerdicts) {
+    if (status.isConflicting) return { text: "not committed" };
     if (role === "leader" && !isHousekeeping(last))
-      return tallyOf(moment, { count: countCopies(last, moment), noun: "copies", term: last.term });
+      return quorumNote(moment, { count: countCopies(last, moment), noun: "copies", term: last.term });
   }
-  return voteRemark(member, replica);
+  return voteNote(member, replica);
 }
 
 /** Shows a follower's vote until it knows the leader of its term. */
-function voteRemark(member: string, replica: TracedReplica): Remark | undefined {
+function voteNote(member: string, replica: TracedReplica): StatusNote | undefined {
   const { votedFor, leader } = replica;
-  const isOpen = roleOf(replica) === "follower" && leader == null && votedFor != null && votedFor !== member;
-  return isOpen ? { text: `voted for ${votedFor}` } : undefined;
+  const isElectionPending = roleOf(replica) === "follower" && leader == null && votedFor != null && votedFor !== member;
+  return isElectionPending ? { text: `voted for ${votedFor}` } : undefined;
 }
 
-function tallyOf(
+function quorumNote(
   { voters }: Moment,
   { count, noun, term }: { readonly count: number; readonly noun: string; readonly term: number | undefined },
-): Remark {
+): StatusNote {
   const needed = Math.floor(voters.length / 2) + 1;
   return { text: `${Math.min(count, needed)} of ${needed} ${noun}`, tally: { count, needed, term } };
 }
@@ -69,15 +69,15 @@ function countCopies({ index, term, text }: TraceEntry, { voters, view }: Moment
   }).length;
 }
 
-function harmText(harm: Harm, member: string, { view }: Moment): string | undefined {
-  switch (harm.kind) {
+function anomalyText(anomaly: Anomaly, member: string, { view }: Moment): string | undefined {
+  switch (anomaly.kind) {
     case "two-leaders":
-      if (view.replicas[member]?.term !== harm.term) return undefined;
-      if (harm.leaders.includes(member)) return `won term ${harm.term}`;
-      return harm.voters.includes(member) ? "voted twice" : undefined;
+      if (view.replicas[member]?.term !== anomaly.term) return undefined;
+      if (anomaly.leaders.includes(member)) return `won term ${anomaly.term}`;
+      return anomaly.voters.includes(member) ? "voted twice" : undefined;
     case "lost-write":
-      return member === harm.member ? `${writeText(harm.operation)} is gone` : undefined;
+      return member === anomaly.member ? `${writeText(anomaly.operation)} is gone` : undefined;
     case "stale-read":
-      return member === harm.member ? "stale read" : undefined;
+      return member === anomaly.member ? "stale read" : undefined;
   }
 }

@@ -20,13 +20,14 @@ export function requestsAt(recording: Recording, event: number): readonly Reques
     .toSorted((one, other) => one.event - other.event)
     .map((operation) => {
       const { invoked, returned, returnedEvent = Number.POSITIVE_INFINITY } = operation;
-      const answer = returned !== undefined && returnedEvent <= event ? answerOf(invoked.name, returned) : undefined;
-      return { operation, text: requestText(invoked), member: memberAsked(recording, operation, event), answer };
+      const answer =
+        returned !== undefined && returnedEvent <= event ? describeOutcome(invoked.name, returned) : undefined;
+      return { operation, text: requestText(invoked), member: contactedMember(recording, operation, event), answer };
     });
 }
 
 /** Returns the member that responded to an operation by `event`, or else the member that was contacted last. */
-export function memberAsked(recording: Recording, operation: TracedOperation, event: number): string | undefined {
+export function contactedMember(recording: Recording, operation: TracedOperation, event: number): string | undefined {
   const { invoked, returned, returnedEvent = Number.POSITIVE_INFINITY } = operation;
   const isAnswered = returnedEvent <= event && returned?.outcome === "ok";
   for (let number = Math.min(event, returnedEvent); number > operation.event; number--) {
@@ -51,7 +52,7 @@ export function lockRemarksAt(recording: Recording, event: number): readonly str
   return [...latest.values()];
 }
 
-function answerOf(name: string, { outcome, value }: ClientReturnEvent): string {
+function describeOutcome(name: string, { outcome, value }: ClientReturnEvent): string {
   if (outcome !== "ok") return outcome === "fail" ? "refused" : "outcome unknown";
   if (name === "get") return `read ${valueText(value)}`;
   return value === "refused" ? "no effect" : "written";

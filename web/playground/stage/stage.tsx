@@ -7,20 +7,20 @@ import { entryStatusOf } from "../../shared/log-entry.ts";
 import { Entry } from "../../shared/log-row.tsx";
 import { MemberLabel } from "../../shared/member-label.tsx";
 import { termColour } from "../../shared/term-colour.ts";
-import type { Harm } from "../bugs/harm.ts";
+import type { Anomaly } from "../bugs/harm.ts";
 import type { Selection } from "../suggestions.ts";
-import { columnsFor, isHousekeeping, type LogColumn, numbersOf } from "./log-columns.ts";
-import { type Chip, type Moment, roleOf } from "./moment.ts";
+import { columnsFor, formatIndexRange, isHousekeeping, type LogColumn } from "./log-columns.ts";
+import { type MessageChip, type Moment, roleOf } from "./moment.ts";
 import { NetworkView, type NetworkViewProps } from "./network.tsx";
-import { type Remark, remarkOn } from "./remarks.ts";
+import { type StatusNote, statusNoteFor } from "./remarks.ts";
 import type { Request } from "./requests.ts";
 
 export interface StageProps {
   readonly moment: Moment;
-  readonly chips: readonly Chip[];
+  readonly chips: readonly MessageChip[];
   readonly requests: readonly Request[];
   /** The user-visible failures up to the displayed time. */
-  readonly harms: readonly Harm[];
+  readonly harms: readonly Anomaly[];
   /**
    * Set while a lesson asks a question. Hides the number of votes or copies needed, and which entries will be replaced.
    */
@@ -71,7 +71,7 @@ export function Stage(props: StageProps): JSX.Element {
         <span>Network</span>
         <span>{isNarrow ? "Member" : "Member, election timer"}</span>
         <span class="log-head">Log</span>
-        <Columns columns={columns}>{(column) => <span class="number">{numbersOf(column)}</span>}</Columns>
+        <Columns columns={columns}>{(column) => <span class="number">{formatIndexRange(column)}</span>}</Columns>
         <span class="store-head">Stored values</span>
       </div>
       <ul class="rows">
@@ -105,8 +105,8 @@ function Row(props: RowProps): JSX.Element {
   const { id, moment, requests, selection, select, isNarrow, valuesMax } = props;
   const { view, cutOff, readings, at } = moment;
   const replica = view.replicas[id];
-  const reading = readings.of(id, at);
-  const remark = remarkOn(id, moment, props);
+  const reading = readings.latestAt(id, at);
+  const note = statusNoteFor(id, moment, props);
   const isSelected = selection?.kind === "member" && selection.member === id;
   const waiting = requests.filter(({ member, answer }) => member === id && answer === undefined);
   return (
@@ -114,7 +114,7 @@ function Row(props: RowProps): JSX.Element {
       class={cutOff.has(id) ? "row hatched" : "row"}
       data-row={id}
       data-status={replica?.status}
-      data-is-harm={remark?.isHarm}
+      data-is-harm={note?.isHarm}
     >
       <button
         type="button"
@@ -134,7 +134,7 @@ function Row(props: RowProps): JSX.Element {
       </button>
       <div class="holdings">
         <Log {...props} />
-        {remark !== undefined && <RemarkText {...remark} />}
+        {note !== undefined && <StatusNoteText {...note} />}
         <Store store={reading?.store} linesMax={valuesMax} />
       </div>
     </li>
@@ -178,7 +178,7 @@ function Log({ id, columns, moment, harms, hidesVerdicts, select }: RowProps): J
   const replica = view.replicas[id];
   const leading = hidesVerdicts ? undefined : view.replicas[leader];
   const isLost = ({ operation }: TraceEntry) =>
-    harms.some((harm) => harm.kind === "lost-write" && harm.operation.invoked.operation === operation);
+    harms.some((anomaly) => anomaly.kind === "lost-write" && anomaly.operation.invoked.operation === operation);
   return (
     <Columns columns={columns}>
       {(column) => {
@@ -233,7 +233,7 @@ function CollapsedEntries({
   );
 }
 
-function RemarkText({ text, tally }: Remark): JSX.Element {
+function StatusNoteText({ text, tally }: StatusNote): JSX.Element {
   return (
     <span class="remark">
       {tally !== undefined && (

@@ -36,10 +36,10 @@ export function paintAxis(context: CanvasRenderingContext2D, palette: Palette, l
     }
     if (cursorMs !== undefined && Math.abs(xAt(scale, cursorMs) - x) < size * 4) continue;
     context.fillStyle = palette.ink3;
-    const words = withUnit ? `${text} s` : text;
+    const label = withUnit ? `${text} s` : text;
     // Clamp the position, so that the label isn't clipped at the canvas's edges.
-    const half = context.measureText(words).width / 2;
-    context.fillText(words, Math.max(scale.left + half, Math.min(x, scale.left + scale.width - half)), labelY);
+    const half = context.measureText(label).width / 2;
+    context.fillText(label, Math.max(scale.left + half, Math.min(x, scale.left + scale.width - half)), labelY);
   }
 }
 

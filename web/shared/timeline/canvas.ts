@@ -12,7 +12,7 @@ export interface PaintedCanvas {
 export function useCanvas(
   height: number,
   paint: (context: CanvasRenderingContext2D, width: number) => void,
-  causes?: readonly unknown[],
+  dependencies?: readonly unknown[],
 ): PaintedCanvas {
   const canvas = useRef<HTMLCanvasElement>(null);
   const [width, setWidth] = useState(0);
@@ -26,15 +26,15 @@ export function useCanvas(
       const context = canvas.current?.getContext("2d");
       if (canvas.current === null || context == null || width === 0) return;
       const ratio = devicePixelRatio || 1;
-      const [wide, high] = [Math.round(width * ratio), Math.round(height * ratio)];
+      const [pixelWidth, pixelHeight] = [Math.round(width * ratio), Math.round(height * ratio)];
       // Setting a canvas's size is slow, even if the size is unchanged.
-      if (canvas.current.width !== wide) canvas.current.width = wide;
-      if (canvas.current.height !== high) canvas.current.height = high;
+      if (canvas.current.width !== pixelWidth) canvas.current.width = pixelWidth;
+      if (canvas.current.height !== pixelHeight) canvas.current.height = pixelHeight;
       context.setTransform(ratio, 0, 0, ratio, 0, 0);
       context.clearRect(0, 0, width, height);
       paint(context, width);
     },
-    causes && [...causes, width, height],
+    dependencies && [...dependencies, width, height],
   );
   return { canvas, width };
 }

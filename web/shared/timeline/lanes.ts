@@ -20,8 +20,8 @@ export interface LanesLayout {
 }
 
 /** The y coordinate of a member's line and bars. */
-export function laneY({ top, laneHeight }: Pick<LanesLayout, "top" | "laneHeight">, place: number): number {
-  return top + laneHeight * (place + 0.5);
+export function laneY({ top, laneHeight }: Pick<LanesLayout, "top" | "laneHeight">, laneIndex: number): number {
+  return top + laneHeight * (laneIndex + 0.5);
 }
 
 /**
@@ -39,16 +39,16 @@ export function paintLanes(
   context.beginPath();
   context.rect(scale.left, top, scale.width, laneHeight * members.length);
   context.clip();
-  const words = paintPartitions(context, palette, { recording, layout, members });
-  for (const [place, member] of members.entries()) {
+  const labelBoxes = paintPartitions(context, palette, { recording, layout, members });
+  for (const [laneIndex, member] of members.entries()) {
     const lane = recording.lane(member);
-    const first = Math.max(0, lane.placeAt(scale.from));
-    const last = lane.placeAt(Math.min(scale.to, recording.endMs));
+    const first = Math.max(0, lane.indexAt(scale.from));
+    const last = lane.indexAt(Math.min(scale.to, recording.endMs));
     const spans = lane.spans.slice(first, last + 1);
-    paintLane(context, palette, { spans, layout, y: laneY(layout, place), endMs: recording.endMs });
+    paintLane(context, palette, { spans, layout, y: laneY(layout, laneIndex), endMs: recording.endMs });
   }
   context.restore();
-  return words;
+  return labelBoxes;
 }
 
 /** Whether a role is drawn as a bar. */
@@ -106,13 +106,17 @@ function paintLane(
   for (const one of placed) if (isDead(one)) paintCrashMarker(context, palette, { ...one, layout, y });
 }
 
-type Painted = PlacedSpan & { readonly layout: LanesLayout; readonly y: number };
+type SpanToPaint = PlacedSpan & { readonly layout: LanesLayout; readonly y: number };
 
 function colourOf({ terms }: Palette, { term }: LaneSpan): string {
   return terms[termColour(term)] ?? "";
 }
 
-function paintLine(context: CanvasRenderingContext2D, palette: Palette, { span, x, width, layout, y }: Painted): void {
+function paintLine(
+  context: CanvasRenderingContext2D,
+  palette: Palette,
+  { span, x, width, layout, y }: SpanToPaint,
+): void {
   const { lineWidth } = layout;
   const dashes = { learner: [2.5, 1.5], paused: [1, 1.8] }[span.role as string];
   context.globalAlpha = 0.8;
@@ -133,7 +137,7 @@ function paintLine(context: CanvasRenderingContext2D, palette: Palette, { span, 
   context.globalAlpha = 1;
 }
 
-function paintCrashMarker(context: CanvasRenderingContext2D, palette: Palette, { x, layout, y }: Painted): void {
+function paintCrashMarker(context: CanvasRenderingContext2D, palette: Palette, { x, layout, y }: SpanToPaint): void {
   const { lineWidth, barHeight } = layout;
   context.beginPath();
   cross(context, { x, y, size: Math.max(5, barHeight * 0.45) });
@@ -142,10 +146,10 @@ function paintCrashMarker(context: CanvasRenderingContext2D, palette: Palette, {
   context.stroke();
 }
 
-function paintBar(context: CanvasRenderingContext2D, palette: Palette, painted: Painted): void {
-  const { span, x, layout, y } = painted;
+function paintBar(context: CanvasRenderingContext2D, palette: Palette, item: SpanToPaint): void {
+  const { span, x, layout, y } = item;
   const { barHeight } = layout;
-  const width = Math.max(BAR_WIDTH_MIN, painted.width);
+  const width = Math.max(BAR_WIDTH_MIN, item.width);
   const colour = colourOf(palette, span);
   const box = { x, y: y - barHeight / 2, width, height: barHeight };
   // Narrow bars have square corners. A long run has hundreds of them, and plain rectangles paint several times faster.
@@ -154,15 +158,15 @@ function paintBar(context: CanvasRenderingContext2D, palette: Palette, painted: 
   if (span.role === "leader") fillBox(context, box, { colour, radius });
   else if (span.role === "candidate") {
     fillBox(context, box, { colour: palette.surface, radius: 0 });
-    const apart = barHeight / (isNarrow ? 6 : 3);
-    hatch(context, box, { colour, lineWidth: apart / 2, apart });
+    const spacing = barHeight / (isNarrow ? 6 : 3);
+    hatch(context, box, { colour, lineWidth: spacing / 2, spacing });
   } else {
     const edge = barHeight >= LABELLED_HEIGHT_MIN ? 1.5 : 1;
     const inside = { x: x + edge, y: box.y + edge, width: width - 2 * edge, height: barHeight - 2 * edge };
     fillBox(context, box, { colour, radius });
     fillBox(context, inside, { colour: palette.surface, radius: Math.max(0, radius - edge) });
   }
-  if (barHeight >= LABELLED_HEIGHT_MIN) paintLabel(context, palette, { ...painted, width });
+  if (barHeight >= LABELLED_HEIGHT_MIN) paintLabel(context, palette, { ...item, width });
 }
 
 function fillBox(
@@ -178,14 +182,18 @@ function fillBox(
 }
 
 /** Labels the visible part of a bar with the longest text that fits, if any. */
-function paintLabel(context: CanvasRenderingContext2D, palette: Palette, { span, x, width, layout, y }: Painted): void {
+function paintLabel(
+  context: CanvasRenderingContext2D,
+  palette: Palette,
+  { span, x, width, layout, y }: SpanToPaint,
+): void {
   const { scale, barHeight } = layout;
   const pad = barHeight * 0.44;
   const from = Math.max(x, scale.left);
-  const room = Math.min(x + width, scale.left + scale.width) - from - pad * 1.5;
-  if (room < 10) return;
+  const availableWidth = Math.min(x + width, scale.left + scale.width) - from - pad * 1.5;
+  if (availableWidth < 10) return;
   context.font = font({ size: Math.min(13, barHeight * 0.67), weight: 600 });
-  const text = labelCandidates(span).find((words) => context.measureText(words).width <= room);
+  const text = labelCandidates(span).find((label) => context.measureText(label).width <= availableWidth);
   if (text === undefined) return;
   context.textBaseline = "middle";
   context.textAlign = "left";
@@ -212,17 +220,17 @@ function paintPartitions(
   }: { readonly recording: Recording; readonly layout: LanesLayout; readonly members: readonly TraceNodeId[] },
 ): readonly Box[] {
   const { scale, top, laneHeight, barHeight } = layout;
-  const words: Box[] = [];
+  const labelBoxes: Box[] = [];
   const end = Math.min(scale.to, recording.endMs);
   for (const { from, to, withoutMajority } of recording.partitions.all) {
     if (to <= scale.from || from >= end) continue;
     const x = Math.max(scale.left, xAt(scale, from));
     const width = xAt(scale, Math.min(to, end)) - x;
     if (width < 1) continue;
-    for (const [place, member] of members.entries()) {
+    for (const [laneIndex, member] of members.entries()) {
       if (!withoutMajority.has(member)) continue;
-      const y = top + laneHeight * place;
-      hatch(context, { x, y, width, height: laneHeight }, { colour: palette.hatch, lineWidth: 1.2, apart: 5 });
+      const y = top + laneHeight * laneIndex;
+      hatch(context, { x, y, width, height: laneHeight }, { colour: palette.hatch, lineWidth: 1.2, spacing: 5 });
       if (barHeight < LABELLED_HEIGHT_MIN || laneHeight < 44 || width < 60) continue;
       context.font = font({ size: 12 });
       context.fillStyle = palette.ink2;
@@ -230,8 +238,8 @@ function paintPartitions(
       context.textAlign = "left";
       const corner = { x: x + 8, y: y + Math.min(6, (laneHeight - barHeight) / 2 - 13) };
       context.fillText("cut off", corner.x, corner.y);
-      words.push({ ...corner, width: context.measureText("cut off").width, height: 12 });
+      labelBoxes.push({ ...corner, width: context.measureText("cut off").width, height: 12 });
     }
   }
-  return words;
+  return labelBoxes;
 }

@@ -11,7 +11,7 @@ interface Pen {
   readonly colour: string;
   readonly lineWidth: number;
   /** The distance between two lines, in px. */
-  readonly apart: number;
+  readonly spacing: number;
 }
 
 /** Fills a box with lines at 45°. Boxes that touch continue each other's lines. */
@@ -24,13 +24,13 @@ export function hatch(context: CanvasRenderingContext2D, { x, y, width, height }
 const hatchings = new Map<string, CanvasPattern>();
 
 /** Returns a cached repeating pattern, which makes hatched boxes as fast to paint as solid ones. */
-function hatching(context: CanvasRenderingContext2D, { colour, lineWidth, apart }: Pen): CanvasPattern | string {
+function hatching(context: CanvasRenderingContext2D, { colour, lineWidth, spacing }: Pen): CanvasPattern | string {
   const ratio = devicePixelRatio || 1;
-  const key = [colour, lineWidth, apart, ratio].join();
+  const key = [colour, lineWidth, spacing, ratio].join();
   const known = hatchings.get(key);
   if (known !== undefined) return known;
   // In whole pixels of the screen, so that the lines stay sharp.
-  const size = Math.max(2, Math.round(apart * Math.SQRT2 * ratio));
+  const size = Math.max(2, Math.round(spacing * Math.SQRT2 * ratio));
   const tile = new OffscreenCanvas(size, size);
   const brush = tile.getContext("2d");
   if (brush === null) return colour;

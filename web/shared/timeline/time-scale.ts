@@ -30,16 +30,16 @@ export interface Tick {
 
 /** Round times in the range, at least `apartPx` apart. The step is 1, 2 or 5 times a power of ten. */
 export function ticksOf(scale: TimeScale, { apartPx = 90 } = {}): readonly Tick[] {
-  const least = ((scale.to - scale.from) * apartPx) / scale.width;
-  if (!(least > 0) || !Number.isFinite(least)) return [];
-  const power = 10 ** Math.floor(Math.log10(least));
-  const step = power * ([1, 2, 5].find((times) => times * power >= least) ?? 10);
+  const minStepMs = ((scale.to - scale.from) * apartPx) / scale.width;
+  if (!(minStepMs > 0) || !Number.isFinite(minStepMs)) return [];
+  const power = 10 ** Math.floor(Math.log10(minStepMs));
+  const step = power * ([1, 2, 5].find((times) => times * power >= minStepMs) ?? 10);
   // A step of 20 ms is labelled in hundredths of a second.
   const digits = Math.max(0, 3 - Math.floor(Math.log10(step) + 1e-9));
   const first = Math.ceil(scale.from / step - 1e-9);
   const last = Math.floor(scale.to / step + 1e-9);
-  return Array.from({ length: Math.max(0, last - first + 1) }, (_, place) => {
-    const ms = (first + place) * step;
+  return Array.from({ length: Math.max(0, last - first + 1) }, (_, index) => {
+    const ms = (first + index) * step;
     return { ms, text: (ms / 1000).toFixed(digits) };
   });
 }

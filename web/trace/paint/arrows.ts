@@ -76,8 +76,8 @@ export function arrowPathOf(
   const ends = [
     { place: from, at: sentAt },
     { place: to, at: endedAt },
-  ].map(({ place, at }) => {
-    const replica = replicas[place];
+  ].map(({ place: nodeIndex, at }) => {
+    const replica = replicas[nodeIndex];
     if (replica === undefined) return { y: clientY(row), half: 0 };
     if (!members.includes(replica)) return { y: undefined, half: 0 };
     const role = recording.lane(replica).at(at)?.role;
@@ -111,33 +111,33 @@ function paintArrow(
   },
 ): void {
   const { row, colour, width, head, lost } = pen;
-  const way = arrowPathOf(picture, row);
-  if (way === undefined) return;
-  const fate = picture.recording.messages.outcome.values[row];
-  const { fromX, fromY } = way;
-  const part = fate === OUTCOME.delivered ? 1 : LOST_AFTER;
-  const [toX, toY] = [fromX + (way.toX - fromX) * part, fromY + (way.toY - fromY) * part];
+  const path = arrowPathOf(picture, row);
+  if (path === undefined) return;
+  const outcome = picture.recording.messages.outcome.values[row];
+  const { fromX, fromY } = path;
+  const fraction = outcome === OUTCOME.delivered ? 1 : LOST_AFTER;
+  const [toX, toY] = [fromX + (path.toX - fromX) * fraction, fromY + (path.toY - fromY) * fraction];
   const length = Math.hypot(toX - fromX, toY - fromY) || 1;
   const [alongX, alongY] = [(toX - fromX) / length, (toY - fromY) / length];
   context.strokeStyle = colour;
   context.lineWidth = width;
   context.beginPath();
-  if (fate !== OUTCOME.delivered) context.setLineDash([3, 3]);
+  if (outcome !== OUTCOME.delivered) context.setLineDash([3, 3]);
   context.moveTo(fromX, fromY);
   // Stop the line short of the tip, so that the arrowhead stays sharp.
-  const short = fate === OUTCOME.delivered ? head * 0.7 : 0;
-  context.lineTo(toX - alongX * short, toY - alongY * short);
+  const inset = outcome === OUTCOME.delivered ? head * 0.7 : 0;
+  context.lineTo(toX - alongX * inset, toY - alongY * inset);
   context.stroke();
   context.setLineDash([]);
   context.beginPath();
-  if (fate === OUTCOME.delivered) {
+  if (outcome === OUTCOME.delivered) {
     const half = head * 0.38;
     context.moveTo(toX, toY);
     context.lineTo(toX - alongX * head - alongY * half, toY - alongY * head + alongX * half);
     context.lineTo(toX - alongX * head + alongY * half, toY - alongY * head - alongX * half);
     context.fillStyle = colour;
     context.fill();
-  } else if (fate === OUTCOME.lost) {
+  } else if (outcome === OUTCOME.lost) {
     cross(context, { x: toX, y: toY, size: 7 });
     context.strokeStyle = lost;
     context.lineWidth = Math.max(1.3, width * 0.8);

@@ -7,16 +7,16 @@ const LIMITS = { arrows: 15, thin: 4 } as const;
 /** Hysteresis: more detail needs this much more zoom, so that the level doesn't flicker. */
 const HYSTERESIS = 1.2;
 
-export class Detail {
+export class DetailSelector {
   #level: Level = "arrows";
 
-  levelAt(px: number): Level {
+  levelAt(pxPerMessage: number): Level {
     const needed = (level: "arrows" | "thin"): number => {
-      const hasIt = level === "arrows" ? this.#level === "arrows" : this.#level !== "volume";
-      return hasIt ? LIMITS[level] : LIMITS[level] * HYSTERESIS;
+      const isAlreadyShown = level === "arrows" ? this.#level === "arrows" : this.#level !== "volume";
+      return isAlreadyShown ? LIMITS[level] : LIMITS[level] * HYSTERESIS;
     };
-    if (px >= needed("arrows")) this.#level = "arrows";
-    else if (px >= needed("thin")) this.#level = "thin";
+    if (pxPerMessage >= needed("arrows")) this.#level = "arrows";
+    else if (pxPerMessage >= needed("thin")) this.#level = "thin";
     else this.#level = "volume";
     return this.#level;
   }

@@ -1,7 +1,7 @@
 // The labels of arrows. A label takes the first free place beside its arrow, or is left out.
 import type { Palette } from "../../shared/term-colour.ts";
 import { type Box, font } from "../../shared/timeline/shapes.ts";
-import { labelOf } from "../event-line.ts";
+import { arrowLabel } from "../event-line.ts";
 import { type ArrowPath, type ArrowsPicture, arrowPathOf } from "./arrows.ts";
 
 const HEIGHT = 14;
@@ -17,11 +17,11 @@ export function paintLabels(
 ): void {
   const { recording, layout, rows, highlights, isDense } = picture;
   const { scale } = layout;
-  const taken: (Box & { readonly text: string; readonly way: ArrowPath })[] = [];
+  const placedLabels: (Box & { readonly text: string; readonly path: ArrowPath })[] = [];
   const isFree = (box: Box): boolean =>
     box.x >= scale.left &&
     box.x + box.width <= scale.left + scale.width &&
-    ![...occupied, ...taken].some((one) => overlap(one, box));
+    ![...occupied, ...placedLabels].some((one) => overlap(one, box));
   context.save();
   context.textAlign = "left";
   context.textBaseline = "middle";
@@ -29,19 +29,19 @@ export function paintLabels(
   context.lineWidth = 4;
   context.strokeStyle = palette.surface;
   for (const row of new Set([...highlights.keys(), ...(isDense ? [] : rows)])) {
-    const way = arrowPathOf(picture, row);
-    if (way === undefined || way.fromX < scale.left || way.fromX > scale.left + scale.width) continue;
-    const text = labelOf(recording, row);
-    const isCopy = (other: (typeof taken)[number]): boolean =>
-      other.text === text && other.way.from === way.from && Math.abs(other.way.fromX - way.fromX) < BROADCAST_WIDTH;
-    if (taken.some(isCopy)) continue;
+    const path = arrowPathOf(picture, row);
+    if (path === undefined || path.fromX < scale.left || path.fromX > scale.left + scale.width) continue;
+    const text = arrowLabel(recording, row);
+    const isCopy = (other: (typeof placedLabels)[number]): boolean =>
+      other.text === text && other.path.from === path.from && Math.abs(other.path.fromX - path.fromX) < BROADCAST_WIDTH;
+    if (placedLabels.some(isCopy)) continue;
     const highlight = highlights.get(row);
     context.font = font({ size: 12, weight: highlight === undefined ? 400 : 600 });
-    const box = labelPositions(way, context.measureText(text).width, way.from >= recording.replicas.length).find(
+    const box = labelPositions(path, context.measureText(text).width, path.from >= recording.replicas.length).find(
       isFree,
     );
     if (box === undefined) continue;
-    taken.push({ ...box, text, way });
+    placedLabels.push({ ...box, text, path });
     const ink = highlight === undefined ? palette.ink2 : palette.ink;
     context.fillStyle = highlight?.isBroken ? palette.bad : ink;
     context.strokeText(text, box.x, box.y + HEIGHT / 2);
@@ -54,13 +54,13 @@ export function paintLabels(
  * Returns candidate label positions on both sides of an arrow, near its start. Client requests prefer the left side,
  * which leaves the right side for the response.
  */
-function labelPositions({ fromX, fromY, toX, toY }: ArrowPath, width: number, isOfClient: boolean): readonly Box[] {
+function labelPositions({ fromX, fromY, toX, toY }: ArrowPath, width: number, isFromClient: boolean): readonly Box[] {
   const length = Math.abs(toY - fromY) || 1;
   return [12, 12 + HEIGHT].flatMap((distance) => {
-    const part = Math.min(distance / length, 0.6);
-    const [x, y] = [fromX + (toX - fromX) * part, fromY + (toY - fromY) * part - HEIGHT / 2];
+    const fraction = Math.min(distance / length, 0.6);
+    const [x, y] = [fromX + (toX - fromX) * fraction, fromY + (toY - fromY) * fraction - HEIGHT / 2];
     const sides = [x + 5, x - 5 - width];
-    return (isOfClient ? sides.toReversed() : sides).map((left) => ({ x: left, y, width, height: HEIGHT }));
+    return (isFromClient ? sides.toReversed() : sides).map((left) => ({ x: left, y, width, height: HEIGHT }));
   });
 }
 

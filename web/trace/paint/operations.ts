@@ -21,7 +21,7 @@ const WIDTH = 130;
 const ROWS_MIN = 6;
 
 /** The number of operations that can be drawn individually. A few may overflow the last row. */
-export function roomFor({ height, width, unit }: { height: number; width: number; unit: number }): number {
+export function operationCapacity({ height, width, unit }: { height: number; width: number; unit: number }): number {
   return Math.max(ROWS_MIN, height / (ROW_HEIGHT * unit)) * (width / (WIDTH * unit)) * 1.25;
 }
 
@@ -30,25 +30,25 @@ export class OperationRows {
   #rows = new Map<number, number>();
 
   /** Returns the row of each operation, by its number. */
-  place(visible: readonly TracedOperation[], scale: TimeScale, unit: number): ReadonlyMap<number, number> {
+  assign(visible: readonly TracedOperation[], scale: TimeScale, unit: number): ReadonlyMap<number, number> {
     const rows = new Map<number, number>();
     const taken: { readonly from: number; readonly to: number }[][] = [];
-    const put = ({ invoked, returned }: TracedOperation, isOld: boolean): void => {
+    const assignRow = ({ invoked, returned }: TracedOperation, keepsPreviousRow: boolean): void => {
       // Reserve space for the label, which shifts left near the right edge of the canvas.
-      const words = 7 * unit * labelParts({ invoked, returned }).reduce((sum, { text }) => sum + text.length, 0);
-      const from = Math.max(Math.min(xAt(scale, invoked.at), scale.left + scale.width - words), scale.left);
-      const to = Math.max(xAt(scale, returned?.at ?? scale.to), from + words) + 8;
+      const labelWidth = 7 * unit * labelParts({ invoked, returned }).reduce((sum, { text }) => sum + text.length, 0);
+      const from = Math.max(Math.min(xAt(scale, invoked.at), scale.left + scale.width - labelWidth), scale.left);
+      const to = Math.max(xAt(scale, returned?.at ?? scale.to), from + labelWidth) + 8;
       const isFree = (row: number): boolean =>
         (taken[row] ?? []).every((other) => other.to <= from || other.from >= to);
-      const old = this.#rows.get(invoked.operation);
-      if (isOld && (old === undefined || !isFree(old))) return;
-      let row = isOld ? (old ?? 0) : 0;
+      const previousRow = this.#rows.get(invoked.operation);
+      if (keepsPreviousRow && (previousRow === undefined || !isFree(previousRow))) return;
+      let row = keepsPreviousRow ? (previousRow ?? 0) : 0;
       while (!isFree(row)) row++;
       rows.set(invoked.operation, row);
       taken[row] = [...(taken[row] ?? []), { from, to }];
     };
-    for (const operation of visible) put(operation, true);
-    for (const operation of visible) if (!rows.has(operation.invoked.operation)) put(operation, false);
+    for (const operation of visible) assignRow(operation, true);
+    for (const operation of visible) if (!rows.has(operation.invoked.operation)) assignRow(operation, false);
     this.#rows = rows;
     return rows;
   }
@@ -168,26 +168,27 @@ function paintLabel(
 ): void {
   context.textAlign = "left";
   context.textBaseline = "middle";
-  const measured = (charactersMax: number) =>
+  const measureParts = (charactersMax: number) =>
     labelParts({ invoked, returned }, charactersMax).map(({ text, isCode = false, weight = 400 }) => {
       const type = font({ size: (isCode ? 11.5 : 12) * unit, weight, isCode });
       context.font = type;
       return { text, type, weight, width: context.measureText(text).width };
     });
-  const roomBeside = (all: readonly { readonly width: number }[]): number =>
+  const spareWidth = (all: readonly { readonly width: number }[]): number =>
     scale.width - all.reduce((sum, { width }) => sum + width, 0) - 4;
-  const few = measured(CHARACTERS_FEW);
+  const shortParts = measureParts(CHARACTERS_FEW);
   // The shortest form omits the key, to leave space for the result.
-  const words = [measured(CHARACTERS_MAX), few].find((all) => roomBeside(all) >= 6) ?? few.toSpliced(2, 1);
-  let place = Math.max(scale.left + 6, Math.min(x, scale.left + roomBeside(words)));
+  const parts =
+    [measureParts(CHARACTERS_MAX), shortParts].find((all) => spareWidth(all) >= 6) ?? shortParts.toSpliced(2, 1);
+  let textX = Math.max(scale.left + 6, Math.min(x, scale.left + spareWidth(parts)));
   context.fillStyle = palette.surface;
-  context.fillRect(place - 2, y - 7 * unit, scale.width - roomBeside(words), 14 * unit);
-  for (const { text, type, weight, width } of words) {
+  context.fillRect(textX - 2, y - 7 * unit, scale.width - spareWidth(parts), 14 * unit);
+  for (const { text, type, weight, width } of parts) {
     context.font = type;
     const ink = weight > 400 ? palette.ink : palette.ink2;
     context.fillStyle = isBroken ? palette.bad : ink;
-    context.fillText(text, place, y);
-    place += width;
+    context.fillText(text, textX, y);
+    textX += width;
   }
 }
 
@@ -233,16 +234,18 @@ export function paintLatencySummary(
   const slowest = new Float64Array(columns);
   const unknown = new Uint32Array(columns);
   const { invokedAt, returnedAt, isKnown } = index.times;
-  for (let place = 0; place < invokedAt.length; place++) {
-    const [from = 0, to = 0] = [invokedAt[place], returnedAt[place]];
-    const column = Math.floor((xAt(scale, isKnown[place] === 1 || to < scale.to ? to : from) - scale.left) / COLUMN);
+  for (let operation = 0; operation < invokedAt.length; operation++) {
+    const [from = 0, to = 0] = [invokedAt[operation], returnedAt[operation]];
+    const column = Math.floor(
+      (xAt(scale, isKnown[operation] === 1 || to < scale.to ? to : from) - scale.left) / COLUMN,
+    );
     if (column < 0 || column >= columns) continue;
-    if (isKnown[place] === 1) slowest[column] = Math.max(slowest[column] ?? 0, to - from);
+    if (isKnown[operation] === 1) slowest[column] = Math.max(slowest[column] ?? 0, to - from);
     else unknown[column] = (unknown[column] ?? 0) + 1;
   }
-  const [most, mostUnknown] = [Math.max(...slowest, 1), Math.max(...unknown, 1)];
-  const room = Math.min(90, height * 0.55);
-  const base = top + 20 * unit + room;
+  const [maxLatency, mostUnknown] = [Math.max(...slowest, 1), Math.max(...unknown, 1)];
+  const chartHeight = Math.min(90, height * 0.55);
+  const base = top + 20 * unit + chartHeight;
   context.font = font({ size: 12 * unit });
   context.textAlign = "left";
   context.textBaseline = "middle";
@@ -250,12 +253,12 @@ export function paintLatencySummary(
   context.fillText("slowest response", scale.left + 4, top + 10 * unit);
   context.fillText("unknown outcome", scale.left + 4, base + 30 + 10 * unit);
   slowest.forEach((ms, column) => {
-    const high = room * Math.sqrt(ms / most);
-    if (ms > 0) context.fillRect(scale.left + column * COLUMN, base - high, COLUMN - 0.5, high);
+    const barHeight = chartHeight * Math.sqrt(ms / maxLatency);
+    if (ms > 0) context.fillRect(scale.left + column * COLUMN, base - barHeight, COLUMN - 0.5, barHeight);
   });
   context.fillStyle = palette.ink;
   unknown.forEach((count, column) => {
-    const high = 4 + 14 * Math.sqrt(count / mostUnknown);
-    if (count > 0) context.fillRect(scale.left + column * COLUMN, base + 10, COLUMN - 0.5, high);
+    const barHeight = 4 + 14 * Math.sqrt(count / mostUnknown);
+    if (count > 0) context.fillRect(scale.left + column * COLUMN, base + 10, COLUMN - 0.5, barHeight);
   });
 }

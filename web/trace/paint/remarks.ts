@@ -5,7 +5,7 @@ import type { Palette } from "../../shared/term-colour.ts";
 import { type LanesLayout, laneY } from "../../shared/timeline/lanes.ts";
 import { font } from "../../shared/timeline/shapes.ts";
 import { xAt } from "../../shared/timeline/time-scale.ts";
-import { probingOf } from "../probes.ts";
+import { findProbePhase } from "../probes.ts";
 
 /** Fades each lane while its machine is not a cluster member. */
 export function paintSpares(
@@ -21,9 +21,9 @@ export function paintSpares(
   for (const { from, to } of memberships.spans) {
     if (to <= scale.from || from >= scale.to) continue;
     const [left, right] = [xAt(scale, Math.max(from, scale.from)), xAt(scale, Math.min(to, scale.to))];
-    for (const [place, member] of members.entries()) {
+    for (const [laneIndex, member] of members.entries()) {
       if (!memberships.has(member, from) && recording.programKindOf(member) === undefined)
-        context.fillRect(left, top + laneHeight * place, right - left, laneHeight - 1);
+        context.fillRect(left, top + laneHeight * laneIndex, right - left, laneHeight - 1);
     }
   }
   context.globalAlpha = 1;
@@ -37,7 +37,7 @@ export function paintProbes(
   layout: LanesLayout,
 ): void {
   const { scale, top, laneHeight, barHeight, members = recording.replicas } = layout;
-  const probing = probingOf(recording);
+  const probing = findProbePhase(recording);
   if (probing === undefined || probing.from > scale.to) return;
   const left = Math.max(scale.left, xAt(scale, probing.from));
   const width = scale.left + scale.width - left;
@@ -46,9 +46,9 @@ export function paintProbes(
   context.fillStyle = palette.ink;
   const half = Math.max(3, barHeight / 3);
   for (const { at, replica } of probing.probes) {
-    const place = members.indexOf(replica ?? "");
-    if (place < 0) continue;
-    const [x, y] = [xAt(scale, at), laneY(layout, place)];
+    const laneIndex = members.indexOf(replica ?? "");
+    if (laneIndex < 0) continue;
+    const [x, y] = [xAt(scale, at), laneY(layout, laneIndex)];
     context.beginPath();
     context.moveTo(x - half, y);
     context.lineTo(x, y - half);
@@ -60,6 +60,6 @@ export function paintProbes(
   context.textAlign = "left";
   context.textBaseline = "top";
   context.fillStyle = palette.ink2;
-  const text = ["probes, after the run", "probes"].find((words) => context.measureText(words).width <= width - 8);
+  const text = ["probes, after the run", "probes"].find((label) => context.measureText(label).width <= width - 8);
   if (text !== undefined) context.fillText(text, left + 4, top + 4);
 }

@@ -10,17 +10,17 @@ import { type TimeRange, type TimeScale, xAt } from "../../shared/timeline/time-
 import type { MessageIndex } from "../search/message-index.ts";
 import type { OperationIndex } from "../search/operation-index.ts";
 import { type ArrowsPicture, arrowPathOf, type Highlight, paintArrows } from "./arrows.ts";
-import { Detail } from "./detail.ts";
+import { DetailSelector } from "./detail.ts";
 import { paintLabels } from "./labels.ts";
 import {
   OperationRows,
+  operationCapacity,
   operationsThatFit,
   paintLatencySummary,
   paintMore,
   paintOperationLabels,
   paintOperations,
   ROW_HEIGHT,
-  roomFor,
   rowY,
 } from "./operations.ts";
 import { paintProbes, paintSpares } from "./remarks.ts";
@@ -79,15 +79,16 @@ const BAR_HEIGHT = 18;
 
 /** Lays out the panels. Their widths follow their durations, with a minimum for the heading. */
 function layOutPanels(panels: readonly Panel[], width: number): readonly TimeScale[] {
-  const room = width - GAP * (panels.length - 1);
+  const availableWidth = width - GAP * (panels.length - 1);
   const weights = panels.map(({ range }) => Math.sqrt(range.to - range.from));
-  const all = weights.reduce((sum, weight) => sum + weight, 0) || 1;
-  const even = room / panels.length;
+  const totalWeight = weights.reduce((sum, weight) => sum + weight, 0) || 1;
+  const even = availableWidth / panels.length;
   let left = 0;
-  return panels.map(({ range }, place) => {
-    const own = panels.length === 1 ? room : even * 0.6 + room * 0.4 * ((weights[place] ?? 0) / all);
-    const scale = { ...range, left, width: own };
-    left += own + GAP;
+  return panels.map(({ range }, index) => {
+    const panelWidth =
+      panels.length === 1 ? availableWidth : even * 0.6 + availableWidth * 0.4 * ((weights[index] ?? 0) / totalWeight);
+    const scale = { ...range, left, width: panelWidth };
+    left += panelWidth + GAP;
     return scale;
   });
 }
@@ -96,19 +97,19 @@ export function paintTimeline(
   context: CanvasRenderingContext2D,
   palette: Palette,
   picture: TimelinePicture,
-  memory: { readonly detail: Detail; readonly rows: OperationRows },
+  memory: { readonly detail: DetailSelector; readonly rows: OperationRows },
 ): readonly PaintedPanel[] {
   const { panels, width, heights, members } = picture;
   const height = heights.axis + heights.lane * members.length + heights.clients;
   context.fillStyle = palette.surface;
   context.fillRect(0, 0, width, height);
   const scales = layOutPanels(panels, width);
-  return scales.map((scale, place) => {
+  return scales.map((scale, index) => {
     context.save();
     context.beginPath();
     context.rect(scale.left, 0, scale.width, height);
     context.clip();
-    const panel = panels[place];
+    const panel = panels[index];
     const painted = paintPanel(
       context,
       palette,
@@ -116,7 +117,7 @@ export function paintTimeline(
       panels.length === 1 ? memory : undefined,
     );
     context.restore();
-    if (place > 0) {
+    if (index > 0) {
       context.fillStyle = palette.bg;
       context.fillRect(scale.left - GAP, 0, GAP, height);
     }
@@ -128,7 +129,7 @@ function paintPanel(
   context: CanvasRenderingContext2D,
   palette: Palette,
   picture: TimelinePicture & { readonly scale: TimeScale; readonly panel: Panel | undefined },
-  memory: { readonly detail: Detail; readonly rows: OperationRows } | undefined,
+  memory: { readonly detail: DetailSelector; readonly rows: OperationRows } | undefined,
 ): PaintedPanel {
   const { recording, members, index, scale, panel, heights, cursorMs, highlights, found } = picture;
   const lanesEnd = heights.axis + heights.lane * members.length;
@@ -147,34 +148,38 @@ function paintPanel(
     paintAxis(context, palette, { ...axis, ...(cursorMs !== undefined && { cursorMs }) });
   } else paintHeading(context, palette, { panel, scale, unit });
   context.fillStyle = palette.line;
-  for (let place = 1; place <= members.length; place++) {
-    context.fillRect(scale.left, heights.axis + heights.lane * place - 1, scale.width, 1);
+  for (let lane = 1; lane <= members.length; lane++) {
+    context.fillRect(scale.left, heights.axis + heights.lane * lane - 1, scale.width, 1);
   }
-  const words = paintLanes(context, palette, recording, layout);
+  const labelBoxes = paintLanes(context, palette, recording, layout);
   paintSpares(context, palette, recording, layout);
   paintProbes(context, palette, recording, layout);
 
-  const fitting = (memory?.detail ?? new Detail()).levelAt(scale.width / Math.max(1, index.count(scale, found)));
+  const levelByDensity = (memory?.detail ?? new DetailSelector()).levelAt(
+    scale.width / Math.max(1, index.count(scale, found)),
+  );
   // A panel that illustrates a diagnosis step must show individual messages, however dense they are.
-  const level = fitting === "volume" && panel?.heading !== undefined ? "thin" : fitting;
+  const level = levelByDensity === "volume" && panel?.heading !== undefined ? "thin" : levelByDensity;
   const rows = level === "volume" ? [...highlights.keys()] : index.rowsIn(scale, found);
   const { onlyOperations, operationIndex } = picture;
-  const areRows =
+  const showsEachOperation =
     onlyOperations !== undefined ||
-    operationIndex.count(scale) <= roomFor({ height: heights.clients, width: scale.width, unit });
+    operationIndex.count(scale) <= operationCapacity({ height: heights.clients, width: scale.width, unit });
   const isBroken = ({ invoked }: TracedOperation): boolean => picture.brokenOperations.has(invoked.operation);
   // Operations that break a rule come first, so that they get the upper rows.
-  const operations = (areRows ? operationIndex.operationsIn(scale) : [])
+  const operations = (showsEachOperation ? operationIndex.operationsIn(scale) : [])
     .filter(({ invoked }) => onlyOperations === undefined || onlyOperations.has(invoked.operation))
     .toSorted((one, other) => Number(isBroken(other)) - Number(isBroken(one)));
-  const operationRows = areRows ? (memory?.rows ?? new OperationRows()).place(operations, scale, unit) : new Map();
+  const operationRows = showsEachOperation
+    ? (memory?.rows ?? new OperationRows()).assign(operations, scale, unit)
+    : new Map();
   const clientY = (row: number): number | undefined => {
-    const place = operationRows.get(highlights.get(row)?.operation ?? recording.sendOf(row)?.operation ?? -1);
-    return place === undefined ? undefined : rowY({ top: lanesEnd, unit }, place);
+    const operationRow = operationRows.get(highlights.get(row)?.operation ?? recording.sendOf(row)?.operation ?? -1);
+    return operationRow === undefined ? undefined : rowY({ top: lanesEnd, unit }, operationRow);
   };
   const arrows = { recording, layout, rows, highlights, isDense: level !== "arrows", clientY };
-  const places = members.map((member) => recording.placeOf(member));
-  if (level === "volume") paintVolume(context, palette, { times: index.timesOf(found), layout, places });
+  const nodeIndexes = members.map((member) => recording.nodeIndexOf(member));
+  if (level === "volume") paintVolume(context, palette, { times: index.timesOf(found), layout, nodeIndexes });
   const area = { scale, unit, top: lanesEnd, height: heights.clients };
   const shown = operationsThatFit(operations, { ...area, rows: operationRows });
   // The comparison view has no client area.
@@ -186,7 +191,7 @@ function paintPanel(
     selected: picture.selectedOperation,
     broken: picture.brokenOperations,
   };
-  if (areRows) paintOperations(context, palette, shown, clients);
+  if (showsEachOperation) paintOperations(context, palette, shown, clients);
   else paintLatencySummary(context, palette, operationIndex, area);
   paintViolations(context, palette, { recording, scale, to: lanesEnd, from: heights.axis });
   if (cursorMs !== undefined && cursorMs >= scale.from && cursorMs <= scale.to) {
@@ -196,7 +201,7 @@ function paintPanel(
     paintCursor(context, palette, { ...cursor, ...(label !== undefined && { label }) });
   }
   paintArrows(context, palette, arrows);
-  paintLabels(context, palette, arrows, words);
+  paintLabels(context, palette, arrows, labelBoxes);
   paintOperationLabels(context, palette, shown, clients);
   return { scale, rows, operations: shown, operationRows, arrows };
 }
@@ -255,12 +260,12 @@ export function hitTest(
   }
   let [nearest, least] = [-1, 7];
   for (const row of new Set([...arrows.highlights.keys(), ...rows])) {
-    const way = arrowPathOf(arrows, row);
-    if (way === undefined) continue;
-    const [dx, dy] = [way.toX - way.fromX, way.toY - way.fromY];
-    const part = ((x - way.fromX) * dx + (y - way.fromY) * dy) / (dx * dx + dy * dy || 1);
-    if (part < -0.05 || part > 1.05) continue;
-    const distance = Math.hypot(way.fromX + part * dx - x, way.fromY + part * dy - y);
+    const path = arrowPathOf(arrows, row);
+    if (path === undefined) continue;
+    const [dx, dy] = [path.toX - path.fromX, path.toY - path.fromY];
+    const fraction = ((x - path.fromX) * dx + (y - path.fromY) * dy) / (dx * dx + dy * dy || 1);
+    if (fraction < -0.05 || fraction > 1.05) continue;
+    const distance = Math.hypot(path.fromX + fraction * dx - x, path.fromY + fraction * dy - y);
     if (distance < least) [nearest, least] = [row, distance];
   }
   return nearest < 0 ? undefined : { row: nearest };

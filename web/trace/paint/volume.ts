@@ -9,33 +9,33 @@ const COLUMN = 2;
 
 const NONE = new Float64Array();
 
-/** Paints the volume bars. `places` maps each lane to its member's index in the recording. */
+/** Paints the volume bars. `nodeIndexes` maps each lane to its member's index in the recording. */
 export function paintVolume(
   context: CanvasRenderingContext2D,
   palette: Palette,
   {
     times,
     layout,
-    places,
-  }: { readonly times: MessageTimes; readonly layout: LanesLayout; readonly places: readonly number[] },
+    nodeIndexes,
+  }: { readonly times: MessageTimes; readonly layout: LanesLayout; readonly nodeIndexes: readonly number[] },
 ): void {
   const { scale, barHeight, laneHeight } = layout;
-  const sent = places.map((place) => countColumns(times.sent[place] ?? NONE, scale));
-  const lost = places.map((place) => countColumns(times.lost[place] ?? NONE, scale));
-  const most = sent.reduce((sum, counts) => counts.reduce((one, other) => Math.max(one, other), sum), 1);
+  const sent = nodeIndexes.map((node) => countColumns(times.sent[node] ?? NONE, scale));
+  const lost = nodeIndexes.map((node) => countColumns(times.lost[node] ?? NONE, scale));
+  const maxCount = sent.reduce((max, counts) => counts.reduce((one, other) => Math.max(one, other), max), 1);
   const top = barHeight / 2 + 2;
-  const room = laneHeight / 2 - top - 4;
+  const maxHeight = laneHeight / 2 - top - 4;
   const left = xAt(scale, firstColumn(scale) * msPerColumn(scale));
   for (const [counts, colour] of [
     [sent, palette.line2],
     [lost, palette.ink2],
   ] as const) {
     context.fillStyle = colour;
-    for (const [member, ofMember] of counts.entries()) {
+    for (const [member, memberCounts] of counts.entries()) {
       const y = laneY(layout, member) + top;
-      for (const [column, count] of ofMember.entries()) {
+      for (const [column, count] of memberCounts.entries()) {
         // A square-root scale keeps small counts visible beside large ones.
-        const height = Math.max(1.5, room * Math.sqrt(count / most));
+        const height = Math.max(1.5, maxHeight * Math.sqrt(count / maxCount));
         if (count > 0) context.fillRect(left + column * COLUMN, y, COLUMN - 0.5, height);
       }
     }

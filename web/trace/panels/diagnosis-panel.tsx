@@ -11,23 +11,24 @@ import {
   seconds,
   textWithStderr,
 } from "../../../src/lab/explain/index.ts";
-import { Words } from "../../shared/words.tsx";
+import { PhraseText } from "../../shared/words.tsx";
 import { probeLine } from "../event-line.ts";
-import { probingOf } from "../probes.ts";
+import { findProbePhase } from "../probes.ts";
 import { sentence } from "../sentence.ts";
 
 export interface DiagnosisPanelProps {
   readonly recording: Recording;
   /** The failure causes of a course run, most important first. Empty for a simulated run, which has only a Story. */
   readonly causes: readonly Cause[];
-  readonly told: Story | undefined;
+  readonly failureStory: Story | undefined;
   readonly goTo: (event: number) => void;
 }
 
-export function DiagnosisPanel({ recording, causes, told, goTo }: DiagnosisPanelProps): JSX.Element {
+export function DiagnosisPanel({ recording, causes, failureStory, goTo }: DiagnosisPanelProps): JSX.Element {
   const [cause, ...others] = causes;
-  const steps = cause?.steps ?? told?.steps ?? [];
-  const advice = cause === undefined ? told?.toChange : cause.advice && { ...cause.advice, text: [cause.advice.text] };
+  const steps = cause?.steps ?? failureStory?.steps ?? [];
+  const advice =
+    cause === undefined ? failureStory?.toChange : cause.advice && { ...cause.advice, text: [cause.advice.text] };
   return (
     <div class="explanations">
       {steps.length > 0 && (
@@ -72,14 +73,14 @@ export function DiagnosisPanel({ recording, causes, told, goTo }: DiagnosisPanel
           ))}
         </section>
       )}
-      {told?.toSeeMore !== undefined && (
+      {failureStory?.toSeeMore !== undefined && (
         <section>
           <details>
             <summary>See the replicas’ own state, too</summary>
             <p class="quiet">
-              <Words phrase={told.toSeeMore.text} />
+              <PhraseText phrase={failureStory.toSeeMore.text} />
             </p>
-            <pre>{told.toSeeMore.program}</pre>
+            <pre>{failureStory.toSeeMore.program}</pre>
           </details>
         </section>
       )}
@@ -96,10 +97,10 @@ function Steps({
 }): JSX.Element {
   return (
     <ol class="steps">
-      {steps.map(({ event, at, text, isBroken, rule }, place) => (
-        <li key={place} data-broken={isBroken || undefined}>
+      {steps.map(({ event, at, text, isBroken, rule }, index) => (
+        <li key={index} data-broken={isBroken || undefined}>
           <button type="button" title={`Show ${seconds(at)}`} onClick={() => goTo(event)}>
-            <Words phrase={text} />
+            <PhraseText phrase={text} />
             {rule !== undefined && <span class="quiet"> {rule}</span>}
           </button>
         </li>
@@ -119,7 +120,7 @@ function Advice({
 }): JSX.Element {
   return (
     <p class="advice">
-      <strong>{heading}:</strong> <Words phrase={text} /> {rule !== undefined && <span class="quiet">{rule}</span>}
+      <strong>{heading}:</strong> <PhraseText phrase={text} /> {rule !== undefined && <span class="quiet">{rule}</span>}
     </p>
   );
 }
@@ -139,7 +140,7 @@ function Candidates({ cause: { certainty, candidates } }: { readonly cause: Caus
 }
 
 function Probes({ recording }: { readonly recording: Recording }): JSX.Element | null {
-  const probes = probingOf(recording)?.probes;
+  const probes = findProbePhase(recording)?.probes;
   if (probes === undefined) return null;
   return (
     <section>
@@ -152,7 +153,7 @@ function Probes({ recording }: { readonly recording: Recording }): JSX.Element |
         <p class="quiet">Keys were read again on a healed network. That does not change the verdict.</p>
         {probes.map((probe) => (
           <p key={probe.key}>
-            <Words phrase={probeLine(probe)} />
+            <PhraseText phrase={probeLine(probe)} />
           </p>
         ))}
       </details>
@@ -170,16 +171,16 @@ export function OrderStrip({ order }: { readonly order: OrderSummary }): JSX.Ele
         {operations.map(({ operation, text }) => (
           <span key={operation}>
             <span class="step">
-              <Words phrase={text} />
+              <PhraseText phrase={text} />
             </span>{" "}
             →{" "}
           </span>
         ))}
         <span class="step misfit">
           <span aria-hidden="true">✕ </span>
-          <Words phrase={misfit.text} />
+          <PhraseText phrase={misfit.text} />
         </span>{" "}
-        <Words phrase={reason} />
+        <PhraseText phrase={reason} />
       </p>
     </div>
   );

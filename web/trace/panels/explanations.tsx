@@ -2,8 +2,8 @@
 import type { JSX } from "preact";
 import { changesAt, type Explanation, type Phrase, type Recording } from "../../../src/lab/explain/index.ts";
 import { Causes } from "../../shared/causes.tsx";
-import { Words } from "../../shared/words.tsx";
-import { rowAt } from "../event-line.ts";
+import { PhraseText } from "../../shared/words.tsx";
+import { messageRowAt } from "../event-line.ts";
 import { MessagePanel } from "./message-panel.tsx";
 
 export interface ExplanationsProps {
@@ -23,18 +23,18 @@ const CHANGES_MAX = 5;
 export function Explanations({ recording, event, line, answer, isAsked, goTo }: ExplanationsProps): JSX.Element {
   const changes = event < 1 ? [] : changesAt(recording, event);
   const at = event < 1 ? 0 : recording.event(event).at;
-  const row = line === undefined ? undefined : rowAt(recording, event);
+  const row = line === undefined ? undefined : messageRowAt(recording, event);
   return (
     <div class="explanations">
       {line !== undefined && (
         <section class={row !== undefined && changes.length === 0 ? "for-readers" : undefined}>
           <h2>What changed at {(at / 1000).toFixed(3)} s</h2>
           <p aria-live="polite" class={changes.length > 0 ? "for-readers" : undefined}>
-            <Words phrase={line} />
+            <PhraseText phrase={line} />
           </p>
-          {changes.slice(0, CHANGES_MAX).map((change, place) => (
-            <p key={place}>
-              <Words phrase={change} />
+          {changes.slice(0, CHANGES_MAX).map((change, index) => (
+            <p key={index}>
+              <PhraseText phrase={change} />
             </p>
           ))}
         </section>
@@ -43,7 +43,7 @@ export function Explanations({ recording, event, line, answer, isAsked, goTo }: 
       {answer !== undefined ? (
         <section>
           <h2>
-            <Words phrase={answer.question} />
+            <PhraseText phrase={answer.question} />
           </h2>
           <Causes steps={answer.steps} withTimes goTo={goTo} />
         </section>

@@ -1,20 +1,20 @@
 // The headline above a run, with its verdict and the reasons for a failure.
 import type { JSX } from "preact";
 import { type Diagnosis, type Headline, headline, type Recording, type Story } from "../../../src/lab/explain/index.ts";
-import { Words } from "../../shared/words.tsx";
+import { PhraseText } from "../../shared/words.tsx";
 import { electionsOf } from "../moment.ts";
 import type { Progress } from "../read/read-trace.ts";
 import { sentence } from "../sentence.ts";
-import type { Reading } from "../use-reading.ts";
-import { besideBadge, VerdictBadge } from "../verdict-badge.tsx";
+import type { LoadedTrace } from "../use-reading.ts";
+import { VerdictBadge, withoutFailedPrefix } from "../verdict-badge.tsx";
 
 export interface HeadlineBarProps {
   /** The file's name. */
   readonly name: string;
-  readonly reading: Reading;
+  readonly reading: LoadedTrace;
   /** Undefined while the trace is loading. */
   readonly diagnosis: Diagnosis | undefined;
-  readonly told: Story | undefined;
+  readonly failureStory: Story | undefined;
   readonly moment: Moment;
   readonly runs: JSX.Element | undefined;
   /** Undefined if there is no cause to show, or if it is already displayed. */
@@ -34,21 +34,21 @@ export function HeadlineBar({
   name,
   reading,
   diagnosis,
-  told,
+  failureStory,
   moment,
   runs,
   showCause,
 }: HeadlineBarProps): JSX.Element {
   const { recording, progress, stop } = reading;
   const { title, detail } =
-    (moment.kind === "cause" && causeTitle(diagnosis, told)) || titleOf({ name, reading, moment });
+    (moment.kind === "cause" && causeTitle(diagnosis, failureStory)) || titleOf({ name, reading, moment });
   return (
     <div class="headline">
       <div>
         {diagnosis?.busyMachine !== undefined && <p class="busy-machine">{diagnosis.busyMachine.text}</p>}
         {diagnosis !== undefined && (
           <p class="failures">
-            <VerdictBadge verdict={diagnosis.verdict} /> {factsOf(diagnosis, told)}{" "}
+            <VerdictBadge verdict={diagnosis.verdict} /> {verdictDetail(diagnosis, failureStory)}{" "}
             {showCause !== undefined && (
               <button type="button" class="link" onClick={showCause}>
                 Show the cause
@@ -57,11 +57,11 @@ export function HeadlineBar({
           </p>
         )}
         <h1>
-          <Words phrase={title} />
+          <PhraseText phrase={title} />
         </h1>
         {detail !== undefined && (
           <p class="second">
-            <Words phrase={detail} />
+            <PhraseText phrase={detail} />
           </p>
         )}
         {progress.damage?.text !== undefined && (
@@ -78,7 +78,7 @@ export function HeadlineBar({
           </button>
         )}
         {runs}
-        {progressOf(recording, progress).map((text) => (
+        {progressLines(recording, progress).map((text) => (
           <p key={text}>{text}</p>
         ))}
       </div>
@@ -102,23 +102,25 @@ function titleOf({
     const detail = [`${sentence(reason)}${rest}`];
     return { title: [`${name} is corrupt at line ${line.toLocaleString("en")}`], detail };
   }
-  return moment.kind === "event" ? headline(recording, moment.event) : wholeTitle(recording);
+  return moment.kind === "event" ? headline(recording, moment.event) : wholeRunTitle(recording);
 }
 
 /** Returns the text next to the verdict badge, which says which checks failed. */
-function factsOf({ verdict, failures, causes }: Diagnosis, told: Story | undefined): string {
+function verdictDetail({ verdict, failures, causes }: Diagnosis, failureStory: Story | undefined): string {
   if (verdict === "not recorded") return "The trace does not record whether the run passed.";
   if (verdict === "passed")
     return causes.length === 0 ? "" : "The run passed all checks. However, its trace shows possible problems.";
-  return causes.length === 0 && told !== undefined ? told.badge : failures.map(besideBadge).join(" ");
+  return causes.length === 0 && failureStory !== undefined
+    ? failureStory.badge
+    : failures.map(withoutFailedPrefix).join(" ");
 }
 
-function causeTitle(diagnosis: Diagnosis | undefined, told: Story | undefined): Headline | undefined {
+function causeTitle(diagnosis: Diagnosis | undefined, failureStory: Story | undefined): Headline | undefined {
   const [cause] = diagnosis?.causes ?? [];
-  return cause === undefined ? told : { title: [cause.title], detail: [cause.proof] };
+  return cause === undefined ? failureStory : { title: [cause.title], detail: [cause.proof] };
 }
 
-function wholeTitle(recording: Recording): Headline {
+function wholeRunTitle(recording: Recording): Headline {
   const won = electionsOf(recording).size;
   return {
     title: [`${won} ${won === 1 ? "election" : "elections"} won in ${Math.round(recording.endMs / 1000)} s`],
@@ -126,9 +128,10 @@ function wholeTitle(recording: Recording): Headline {
   };
 }
 
-function progressOf(recording: Recording, { state, damage, part }: Progress): readonly string[] {
-  const operations = recordsOperations(recording) ? [countOf(recording.operations.all.length)] : [];
-  if (state === "reading") return [part === undefined ? "Reading" : `${Math.round(part * 100)} % read`, ...operations];
+function progressLines(recording: Recording, { state, damage, fraction }: Progress): readonly string[] {
+  const operations = recordsOperations(recording) ? [formatOperationCount(recording.operations.all.length)] : [];
+  if (state === "reading")
+    return [fraction === undefined ? "Reading" : `${Math.round(fraction * 100)} % read`, ...operations];
   if (damage !== undefined) return [`Corrupt at line ${damage.line.toLocaleString("en")}`, ...operations];
   if (state === "stopped") return ["Reading was stopped", ...operations];
   const isInferred = recording.replicas.some((replica) => recording.isInferred(replica));
@@ -141,6 +144,6 @@ export function recordsOperations({ run, operations }: Recording): boolean {
 }
 
 /** Formats a count, such as "1 operation" or "27,526 operations". */
-export function countOf(operations: number): string {
+export function formatOperationCount(operations: number): string {
   return `${operations.toLocaleString("en")} ${operations === 1 ? "operation" : "operations"}`;
 }

@@ -14,7 +14,7 @@ export interface LogsProps {
   readonly onPick: (replica: TraceNodeId, index: number) => void;
 }
 
-const SLIVERS = 4;
+const COLLAPSED_ENTRIES_MAX = 4;
 /** More columns would leave no room for an entry's text. Folded older entries take up one of them. */
 const COLUMNS_MAX = 4;
 
@@ -28,7 +28,7 @@ export function Logs({ recording, members, view, onPick }: LogsProps): JSX.Eleme
   const last = Math.max(0, ...replicas.map((replica) => lastIndexOf(view.replicas[replica])));
   const columns = last > COLUMNS_MAX ? COLUMNS_MAX - 1 : COLUMNS_MAX;
   const first = Math.max(1, last - columns + 1);
-  const indexes = Array.from({ length: Math.min(columns, last) }, (_, place) => first + place);
+  const indexes = Array.from({ length: Math.min(columns, last) }, (_, offset) => first + offset);
   const leader = newestLeader(view);
   const slots = { "--columns": columns, "--slivers": first > 1 ? "34px" : "0px" } as CSSProperties;
   return (
@@ -126,7 +126,10 @@ function CollapsedEntries({
   readonly view: TracedReplica;
   readonly before: number;
 }): JSX.Element {
-  const indexes = Array.from({ length: Math.min(SLIVERS, before - 1) }, (_, place) => before - 1 - place).reverse();
+  const indexes = Array.from(
+    { length: Math.min(COLLAPSED_ENTRIES_MAX, before - 1) },
+    (_, offset) => before - 1 - offset,
+  ).reverse();
   return (
     <span class="slivers" aria-hidden="true">
       {indexes.map((index) => (

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { OUTCOME, type Recording, seconds } from "../../../src/lab/explain/index.ts";
 import type { JsonValue, SendEvent } from "../../../src/lab/trace/index.ts";
-import { lossOf } from "../event-line.ts";
+import { describeDrop } from "../event-line.ts";
 
 export interface MessagePanelProps {
   readonly recording: Recording;
@@ -62,5 +62,5 @@ function outcomeText(recording: Recording, row: number): string {
   const { outcome, ended } = recording.messages;
   if (outcome.values[row] === OUTCOME.inFlight) return "still in flight at the end of the trace";
   const end = recording.event(ended.values[row] ?? 1);
-  return end.type === "drop" ? lossOf(end) : `delivered at ${seconds(end.at)}`;
+  return end.type === "drop" ? describeDrop(end) : `delivered at ${seconds(end.at)}`;
 }

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { notableMoments, type Recording } from "../../../src/lab/explain/index.ts";
-import { Words } from "../../shared/words.tsx";
+import { PhraseText } from "../../shared/words.tsx";
 
 export interface NotableMomentsProps {
   readonly recording: Recording;
@@ -23,7 +23,7 @@ export function NotableMoments({ recording, eventCount, goTo }: NotableMomentsPr
             <button type="button" onClick={() => goTo(event)}>
               <span class="quiet">{(at / 1000).toFixed(3)}</span>
               <span>
-                <Words phrase={text} />
+                <PhraseText phrase={text} />
               </span>
             </button>
           </li>

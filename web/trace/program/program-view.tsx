@@ -3,12 +3,12 @@
 import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { seconds } from "../../../src/lab/explain/index.ts";
-import type { Reading } from "../use-reading.ts";
+import type { LoadedTrace } from "../use-reading.ts";
 import { VerdictBadge } from "../verdict-badge.tsx";
-import { caveatOf, type Gap, OTHERS, type Row, rowsOf, withGaps } from "./rows.ts";
+import { caveatOf, type Gap, type Row, rowsOf, SHARED_COLUMN, withGaps } from "./rows.ts";
 
 interface ProgramViewProps {
-  readonly reading: Reading;
+  readonly reading: LoadedTrace;
   readonly query: string;
   readonly runs: JSX.Element | undefined;
   /** Renders the members' timeline with `controls` in its headline. Traces without apps have only this view. */
@@ -16,8 +16,8 @@ interface ProgramViewProps {
 }
 
 /** The number of rows that a click expands at each end of a collapsed range. */
-const UNFOLDED = 10;
-const SHOWN_MAX = 200;
+const ROWS_PER_EXPANSION = 10;
+const INITIAL_ROWS_MAX = 200;
 /** Calls that take at least this long also show their end time. */
 const SLOW_MS = 100;
 
@@ -27,9 +27,9 @@ export function ProgramView({
   runs,
   children,
 }: ProgramViewProps): JSX.Element {
-  const isWhole = progress.state !== "reading" && progress.state !== "stopped" && progress.damage === undefined;
-  const rows = useMemo(() => (isWhole ? rowsOf(recording) : []), [recording, isWhole]);
-  const caveat = useMemo(() => (isWhole ? caveatOf(recording) : undefined), [recording, isWhole]);
+  const isFullyLoaded = progress.state !== "reading" && progress.state !== "stopped" && progress.damage === undefined;
+  const rows = useMemo(() => (isFullyLoaded ? rowsOf(recording) : []), [recording, isFullyLoaded]);
+  const caveat = useMemo(() => (isFullyLoaded ? caveatOf(recording) : undefined), [recording, isFullyLoaded]);
   const [showsMembers, setShowsMembers] = useState(location.hash !== "");
   if (rows.length === 0) return children(runs);
   const controls = (
@@ -64,13 +64,13 @@ export function ProgramView({
 
 function StepTable({ rows, query }: { readonly rows: readonly Row[]; readonly query: string }): JSX.Element {
   const [unfolded, setUnfolded] = useState<ReadonlySet<Row>>(new Set());
-  const chosen = useMemo(() => new Set(chosenRows(rows, query).slice(0, SHOWN_MAX)), [rows, query]);
+  const chosen = useMemo(() => new Set(chosenRows(rows, query).slice(0, INITIAL_ROWS_MAX)), [rows, query]);
   const parts = withGaps(rows, (row) => chosen.has(row) || unfolded.has(row));
-  const apps = new Set([...chosen, ...unfolded].flatMap(({ column }) => (column === OTHERS ? [] : column)));
-  const columns = [...[...apps].sort(), OTHERS];
-  const unfold = ({ first: { place }, count }: Gap): void => {
-    const hidden = rows.slice(place, place + count);
-    setUnfolded(new Set([...unfolded, ...hidden.slice(0, UNFOLDED), ...hidden.slice(-UNFOLDED)]));
+  const apps = new Set([...chosen, ...unfolded].flatMap(({ column }) => (column === SHARED_COLUMN ? [] : column)));
+  const columns = [...[...apps].sort(), SHARED_COLUMN];
+  const unfold = ({ first: { index }, count }: Gap): void => {
+    const hidden = rows.slice(index, index + count);
+    setUnfolded(new Set([...unfolded, ...hidden.slice(0, ROWS_PER_EXPANSION), ...hidden.slice(-ROWS_PER_EXPANSION)]));
   };
   return (
     <table class="program-steps">
@@ -86,21 +86,24 @@ function StepTable({ rows, query }: { readonly rows: readonly Row[]; readonly qu
       <tbody>
         {parts.map((part) =>
           "count" in part ? (
-            <tr key={part.first.place} class="gap">
+            <tr key={part.first.index} class="gap">
               <th scope="row">
                 <button type="button" class="link" onClick={() => unfold(part)}>
                   {part.count.toLocaleString("en")} more
                 </button>
               </th>
               {columns.map((column) => (
-                <td key={column} {...marksOf(rows.slice(part.first.place, part.first.place + part.count), column)} />
+                <td
+                  key={column}
+                  {...cellAttributes(rows.slice(part.first.index, part.first.index + part.count), column)}
+                />
               ))}
             </tr>
           ) : (
-            <tr key={part.place} data-reported={part.isReported}>
+            <tr key={part.index} data-reported={part.isReported}>
               <th scope="row">{seconds(part.at)}</th>
               {columns.map((column) => (
-                <td key={column} {...marksOf([part], column)}>
+                <td key={column} {...cellAttributes([part], column)}>
                   {column === part.column && <StepCard {...part} />}
                 </td>
               ))}
@@ -122,7 +125,7 @@ function chosenRows(rows: readonly Row[], query: string): readonly Row[] {
 }
 
 /** Returns a cell's lock and fault markers. A marker is set only if it applies to all the given rows. */
-function marksOf(rows: readonly Row[], column: string): Record<string, string | true | undefined> {
+function cellAttributes(rows: readonly Row[], column: string): Record<string, string | true | undefined> {
   const holds = rows.every(({ locks }) => locks.get(column)?.length);
   return {
     "data-holds": holds || undefined,

@@ -4,7 +4,7 @@ import { type ProgramStep, STEP_TOPICS } from "../../../src/lab/trace/index.ts";
 
 export interface Row extends Omit<ProgramStep, "kind"> {
   readonly kind: ProgramStep["kind"] | "output";
-  readonly place: number;
+  readonly index: number;
   readonly at: number;
   readonly column: string;
   readonly text: string;
@@ -21,7 +21,7 @@ export interface Gap {
 }
 
 /** The name of the column for members, services and the test body. It is not a valid process name. */
-export const OTHERS = "test and cluster";
+export const SHARED_COLUMN = "test and cluster";
 
 /** Empty if the trace has no steps. */
 export function rowsOf({ events, run }: Recording): readonly Row[] {
@@ -36,15 +36,15 @@ export function rowsOf({ events, run }: Recording): readonly Row[] {
     const { at, replica = "" } = event;
     const step = event.type === "annotation" ? event.step : undefined;
     if (step === undefined && (event.type === "annotation" || !kinds.has(replica))) continue;
-    const column = kinds.get(replica) === "app" ? replica : OTHERS;
+    const column = kinds.get(replica) === "app" ? replica : SHARED_COLUMN;
     if (step?.lock !== undefined) {
       const others = locks.get(column)?.filter((name) => name !== step.lock) ?? [];
       locks = new Map(locks).set(column, step.kind === "acquire" ? [...others, step.lock] : others);
     }
-    if (step?.kind === "fault" && column !== OTHERS)
+    if (step?.kind === "fault" && column !== SHARED_COLUMN)
       faultEnds = new Map(faultEnds).set(column, Math.max(step.endedAt ?? at, faultEnds.get(column) ?? at));
-    const text = column === OTHERS ? `${replica} ${event.text}` : event.text;
-    rows.push({ kind: "output", ...step, place: rows.length, at, column, text, locks, faultEnds });
+    const text = column === SHARED_COLUMN ? `${replica} ${event.text}` : event.text;
+    rows.push({ kind: "output", ...step, index: rows.length, at, column, text, locks, faultEnds });
   }
   return rows.some(({ kind }) => kind !== "output") ? rows : [];
 }

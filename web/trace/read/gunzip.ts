@@ -2,7 +2,7 @@
 // is decompressed separately.
 
 /** The length of a gzip header. Its bytes are nearly constant, so they are unlikely to occur in compressed data. */
-const HEAD = 10;
+const HEADER_BYTES = 10;
 
 /** The chunks of a stream. Safari can't iterate over a ReadableStream. */
 export async function* chunksOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -20,8 +20,8 @@ export function isGzip(bytes: Uint8Array): boolean {
 }
 
 /** Decompresses a gzip stream. On corrupt data, it yields everything up to that point and throws TypeError. */
-export async function* gunzip(packed: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const parts = splitMembers(packed);
+export async function* gunzip(compressed: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const parts = splitMembers(compressed);
   let next = await parts.next();
   while (!next.done) {
     const member = new ReadableStream<BufferSource>({
@@ -29,7 +29,7 @@ export async function* gunzip(packed: AsyncIterable<Uint8Array>): AsyncGenerator
         if (next.done) return controller.close();
         controller.enqueue(next.value.bytes);
         next = await parts.next();
-        if (next.done || next.value.begins) controller.close();
+        if (next.done || next.value.startsMember) controller.close();
       },
     });
     yield* chunksOf(member.pipeThrough(new DecompressionStream("gzip")));
@@ -39,39 +39,39 @@ export async function* gunzip(packed: AsyncIterable<Uint8Array>): AsyncGenerator
 interface Part {
   readonly bytes: Uint8Array<ArrayBuffer>;
   /** A new member begins with these bytes. */
-  readonly begins: boolean;
+  readonly startsMember: boolean;
 }
 
-async function* splitMembers(packed: AsyncIterable<Uint8Array>): AsyncGenerator<Part> {
+async function* splitMembers(compressed: AsyncIterable<Uint8Array>): AsyncGenerator<Part> {
   let rest = new Uint8Array(0);
-  let begins = true;
-  for await (const chunk of packed) {
+  let startsMember = true;
+  for await (const chunk of compressed) {
     const bytes = new Uint8Array(rest.length + chunk.length);
     bytes.set(rest);
     bytes.set(chunk, rest.length);
     let from = 0;
-    for (let place = headIn(bytes, 1); place > 0; place = headIn(bytes, place + 1)) {
-      yield { bytes: bytes.slice(from, place), begins };
-      [from, begins] = [place, true];
+    for (let offset = findHeader(bytes, 1); offset > 0; offset = findHeader(bytes, offset + 1)) {
+      yield { bytes: bytes.slice(from, offset), startsMember };
+      [from, startsMember] = [offset, true];
     }
     // A header may span two chunks.
-    const to = Math.max(from, bytes.length - HEAD + 1);
+    const to = Math.max(from, bytes.length - HEADER_BYTES + 1);
     if (to > from) {
-      yield { bytes: bytes.slice(from, to), begins };
-      begins = false;
+      yield { bytes: bytes.slice(from, to), startsMember };
+      startsMember = false;
     }
     rest = bytes.slice(to);
   }
-  if (rest.length > 0) yield { bytes: rest, begins };
+  if (rest.length > 0) yield { bytes: rest, startsMember };
 }
 
 /** The offset of the first gzip header at or after `from`, or -1 (RFC 1952, 2.3). */
-function headIn(bytes: Uint8Array, from: number): number {
-  for (let place = bytes.indexOf(0x1f, from); place >= 0; place = bytes.indexOf(0x1f, place + 1)) {
-    if (place + HEAD > bytes.length) return -1;
-    const [flags = 0, extra = 0, system = 0] = [bytes[place + 3], bytes[place + 8], bytes[place + 9]];
-    const isHead = bytes[place + 1] === 0x8b && bytes[place + 2] === 8 && [0, 8].includes(flags);
-    if (isHead && [0, 2, 4].includes(extra) && (system <= 19 || system === 255)) return place;
+function findHeader(bytes: Uint8Array, from: number): number {
+  for (let offset = bytes.indexOf(0x1f, from); offset >= 0; offset = bytes.indexOf(0x1f, offset + 1)) {
+    if (offset + HEADER_BYTES > bytes.length) return -1;
+    const [flags = 0, extra = 0, system = 0] = [bytes[offset + 3], bytes[offset + 8], bytes[offset + 9]];
+    const isHeader = bytes[offset + 1] === 0x8b && bytes[offset + 2] === 8 && [0, 8].includes(flags);
+    if (isHeader && [0, 2, 4].includes(extra) && (system <= 19 || system === 255)) return offset;
   }
   return -1;
 }

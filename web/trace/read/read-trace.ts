@@ -10,7 +10,7 @@ import type { Content, Source } from "./source.ts";
 export interface Progress {
   readonly state: "reading" | "complete" | "stopped" | "damaged" | "unavailable";
   /** The fraction of the file that has been read; undefined if its size is unknown. */
-  readonly part: number | undefined;
+  readonly fraction: number | undefined;
   readonly damage?: Damage;
   /** Why an unavailable file could not be opened. */
   readonly problem?: string;
@@ -33,11 +33,11 @@ export function readTrace(
   { signal, onProgress }: { readonly signal: AbortSignal; readonly onProgress: (progress: Progress) => void },
 ): Recording {
   const recording = new Recording();
-  void new Reading(recording, signal, onProgress).read(source);
+  void new TraceLoader(recording, signal, onProgress).read(source);
   return recording;
 }
 
-class Reading {
+class TraceLoader {
   readonly #recording: Recording;
   readonly #signal: AbortSignal;
   readonly #onProgress: (progress: Progress) => void;
@@ -57,13 +57,13 @@ class Reading {
       content = await source.open();
     } catch (error) {
       const problem = messageOf(error);
-      return this.#onProgress({ state: "unavailable", part: undefined, problem });
+      return this.#onProgress({ state: "unavailable", fraction: undefined, problem });
     }
     this.#bytes = content.bytes ?? 0;
-    const chunks = this.#counted(content.stream);
+    const chunks = this.#countBytes(content.stream);
     let damage: Damage | undefined;
     try {
-      damage = await this.#lines(this.#text(chunks));
+      damage = await this.#readLines(this.#decode(chunks));
       if (damage === undefined && this.#reader.run === undefined) damage = { line: 1, reason: "the file is empty" };
     } catch (error) {
       const reason = error instanceof TypeError ? "the compressed data is corrupt or truncated" : String(error);
@@ -72,23 +72,23 @@ class Reading {
     // A response that is left half read would keep its connection.
     void chunks.return(undefined);
     this.#recording.complete();
-    const part = this.#part();
-    if (damage !== undefined) this.#onProgress({ state: "damaged", part, damage });
-    else this.#onProgress({ state: this.#signal.aborted ? "stopped" : "complete", part });
+    const fraction = this.#fractionRead();
+    if (damage !== undefined) this.#onProgress({ state: "damaged", fraction, damage });
+    else this.#onProgress({ state: this.#signal.aborted ? "stopped" : "complete", fraction });
   }
 
-  #part(): number | undefined {
+  #fractionRead(): number | undefined {
     return this.#bytes === 0 ? undefined : Math.min(1, this.#bytesRead / this.#bytes);
   }
 
-  async *#counted(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
+  async *#countBytes(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
     for await (const chunk of chunksOf(stream)) {
       this.#bytesRead += chunk.length;
       yield chunk;
     }
   }
 
-  async *#text(chunks: AsyncGenerator<Uint8Array>): AsyncGenerator<string> {
+  async *#decode(chunks: AsyncGenerator<Uint8Array>): AsyncGenerator<string> {
     const first = await chunks.next();
     if (first.done) return;
     const all = async function* (): AsyncGenerator<Uint8Array> {
@@ -101,17 +101,17 @@ class Reading {
     yield decoder.decode();
   }
 
-  async #lines(texts: AsyncIterable<string>): Promise<Damage | undefined> {
+  async #readLines(texts: AsyncIterable<string>): Promise<Damage | undefined> {
     let rest = "";
     let began = performance.now();
     for await (const text of texts) {
       const lines = (rest + text).split("\n");
       rest = lines.pop() ?? "";
       for (const line of lines) {
-        const damage = this.#line(line);
+        const damage = this.#readLine(line);
         if (damage !== undefined) return damage;
         if (performance.now() - began < SLICE_MS) continue;
-        this.#onProgress({ state: "reading", part: this.#part() });
+        this.#onProgress({ state: "reading", fraction: this.#fractionRead() });
         await nextTask();
         if (this.#signal.aborted) return undefined;
         began = performance.now();
@@ -119,10 +119,10 @@ class Reading {
     }
     if (rest.trim() === "") return undefined;
     // The last line has no line feed, and may be incomplete if the writer was killed.
-    return this.#line(rest);
+    return this.#readLine(rest);
   }
 
-  #line(text: string): Damage | undefined {
+  #readLine(text: string): Damage | undefined {
     const result = this.#reader.read(text);
     if (result.kind === "event") this.#recording.add(result.event);
     return result.kind === "error" ? { line: this.#reader.lineNumber, reason: result.reason, text } : undefined;

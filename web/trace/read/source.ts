@@ -26,17 +26,17 @@ export function fileSource(file: File): Source {
  * Returns the sources named in the page's URL, without fetching any trace. Each `file=URL` parameter names one trace,
  * and `list=URL` names a JSON array of trace URLs. Throws an Error with a user-facing message.
  */
-export async function addressSources(): Promise<readonly Source[]> {
-  const words = new URLSearchParams(location.search);
-  const list = words.get("list");
-  const listed: unknown = list === null ? [] : await new Response((await addressSource(list).open()).stream).json();
+export async function sourcesFromUrl(): Promise<readonly Source[]> {
+  const params = new URLSearchParams(location.search);
+  const list = params.get("list");
+  const listed: unknown = list === null ? [] : await new Response((await urlSource(list).open()).stream).json();
   if (!Array.isArray(listed)) throw new Error(`${list} is not a list of files.`);
-  return [...words.getAll("file"), ...listed.map(String)].map(addressSource);
+  return [...params.getAll("file"), ...listed.map(String)].map(urlSource);
 }
 
-function addressSource(place: string): Source {
-  const url = fileUrl(place);
-  const name = /^files\/\d+\/(.+)/.exec(place)?.[1] ?? place.split("/").at(-1) ?? place;
+function urlSource(path: string): Source {
+  const url = fileUrl(path);
+  const name = /^files\/\d+\/(.+)/.exec(path)?.[1] ?? path.split("/").at(-1) ?? path;
   if (url.origin !== location.origin || url.protocol === "file:") {
     throw new Error(`${name} is not on the server of this page. Save it, and drop it here.`);
   }

@@ -3,17 +3,17 @@ import type { CSSProperties, JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Palette } from "../../shared/term-colour.ts";
 import type { TimeRange } from "../../shared/timeline/time-scale.ts";
-import { Words } from "../../shared/words.tsx";
-import { lineOf, plainLine } from "../event-line.ts";
-import { LaneLabel, lanesOf } from "../members.tsx";
+import { PhraseText } from "../../shared/words.tsx";
+import { describeEvent, plainLine } from "../event-line.ts";
+import { LaneLabel, visibleReplicas } from "../members.tsx";
 import { diagnosisOf } from "../outcome.ts";
 import type { Source } from "../read/source.ts";
 import { MessageIndex } from "../search/message-index.ts";
-import { closeUp, within } from "../search/navigation.ts";
+import { clampRange, closeUpRange } from "../search/navigation.ts";
 import { OperationIndex } from "../search/operation-index.ts";
 import { Timeline } from "../timeline.tsx";
-import { type Reading, useReading } from "../use-reading.ts";
-import { besideBadge, VerdictBadge } from "../verdict-badge.tsx";
+import { type LoadedTrace, useReading } from "../use-reading.ts";
+import { VerdictBadge, withoutFailedPrefix } from "../verdict-badge.tsx";
 import { firstDifference, shareStart } from "./difference.ts";
 
 interface NamedRun {
@@ -42,12 +42,12 @@ export function Comparison({ runs: [one, other], palette, onClose }: ComparisonP
   const counts = runs.map(({ eventCount }) => eventCount);
   const endsEarly = difference === undefined && counts[0] !== counts[1] && !counts.includes(0);
   const areUnrelated = left !== undefined && right !== undefined && !shareStart(left, right);
-  const parting = endsEarly ? Math.min(...counts) : difference;
-  const event = areUnrelated ? undefined : parting;
+  const divergence = endsEarly ? Math.min(...counts) : difference;
+  const event = areUnrelated ? undefined : divergence;
   const whole = { from: 0, to: Math.max(1, ...runs.map(({ endMs }) => endMs)) };
   useEffect(() => {
     if (left !== undefined && event !== undefined) {
-      setRange(within(whole, closeUp(left, new MessageIndex(left), left.event(event).at)));
+      setRange(clampRange(whole, closeUpRange(left, new MessageIndex(left), left.event(event).at)));
     }
   }, [left, event]);
   const at = event === undefined ? undefined : Math.min(...runs.map((run) => run.event(event).at));
@@ -69,15 +69,15 @@ export function Comparison({ runs: [one, other], palette, onClose }: ComparisonP
           </button>
         </div>
       </div>
-      {readings.map((reading, place) => (
-        <Half
-          key={place}
+      {readings.map((reading, index) => (
+        <ComparedRun
+          key={index}
           reading={reading}
           palette={palette}
           event={event}
-          name={place === 0 ? one.name : other.name}
+          name={index === 0 ? one.name : other.name}
           range={range ?? whole}
-          onRange={(to) => setRange(within(whole, to))}
+          onRange={(to) => setRange(clampRange(whole, to))}
         />
       ))}
     </main>
@@ -85,26 +85,26 @@ export function Comparison({ runs: [one, other], palette, onClose }: ComparisonP
 }
 
 function comparisonTitle(
-  partingMs: number | undefined,
+  divergenceMs: number | undefined,
   { areUnrelated, endsEarly }: { readonly areUnrelated: boolean; readonly endsEarly: boolean },
 ): string {
   if (areUnrelated) return "The runs differ from the start";
-  if (partingMs === undefined) return "The runs don't differ";
-  const time = `${(partingMs / 1000).toFixed(3)} s`;
+  if (divergenceMs === undefined) return "The runs don't differ";
+  const time = `${(divergenceMs / 1000).toFixed(3)} s`;
   return endsEarly ? `One run ends at ${time}, and the other continues` : `The runs diverge at ${time}`;
 }
 
 const HEIGHTS = { axis: 28, lane: 48, clients: 0, bar: 18 };
 
-function Half({
+function ComparedRun({
   reading: { recording, progress },
   name,
-  event: parting,
+  event: divergence,
   range,
   palette,
   onRange,
 }: {
-  readonly reading: Reading;
+  readonly reading: LoadedTrace;
   readonly name: string;
   /** The first event at which the runs differ. */
   readonly event: number | undefined;
@@ -116,8 +116,8 @@ function Half({
     () => [new MessageIndex(recording), new OperationIndex(recording)],
     [recording],
   );
-  const event = parting ?? recording.eventCount;
-  const members = useMemo(() => lanesOf(recording), [recording]);
+  const event = divergence ?? recording.eventCount;
+  const members = useMemo(() => visibleReplicas(recording), [recording]);
   const diagnosis = diagnosisOf(recording, progress);
   const [cause] = diagnosis?.causes ?? [];
   const { sent } = recording.messages;
@@ -129,7 +129,7 @@ function Half({
     operationIndex,
     panels: [{ range }],
     heights: HEIGHTS,
-    cursorMs: parting === undefined ? undefined : recording.event(parting).at,
+    cursorMs: divergence === undefined ? undefined : recording.event(divergence).at,
     highlights: new Map(row < 0 ? [] : [[row, { isBroken: false }]]),
     selectedOperation: undefined,
     brokenOperations: new Set<number>(),
@@ -153,7 +153,7 @@ function Half({
         event={event}
         onRange={onRange}
         label={`Timeline of ${name}`}
-        text={parting === undefined ? "the whole run" : plainLine(recording, parting)}
+        text={divergence === undefined ? "the whole run" : plainLine(recording, divergence)}
         textOf={(target) =>
           target.kind === "message" ? plainLine(recording, sent.values[target.row] ?? 1) : undefined
         }
@@ -167,13 +167,13 @@ function Half({
             {diagnosis !== undefined && (
               <p>
                 <VerdictBadge verdict={diagnosis.verdict} />{" "}
-                {progress.problem ?? diagnosis.failures.map(besideBadge).join(" ")}
+                {progress.problem ?? diagnosis.failures.map(withoutFailedPrefix).join(" ")}
               </p>
             )}
             {cause !== undefined && <p>First cause: {cause.title}</p>}
-            {parting !== undefined && (
+            {divergence !== undefined && (
               <p>
-                Event {parting.toLocaleString("en")}: <Words phrase={lineOf(recording, parting)} />
+                Event {divergence.toLocaleString("en")}: <PhraseText phrase={describeEvent(recording, divergence)} />
               </p>
             )}
           </section>

@@ -2,19 +2,19 @@
 import type { JSX } from "preact";
 import type { Source } from "../read/source.ts";
 import { sentence } from "../sentence.ts";
-import { besideBadge, VerdictBadge } from "../verdict-badge.tsx";
+import { VerdictBadge, withoutFailedPrefix } from "../verdict-badge.tsx";
 import type { Summary } from "./use-summaries.ts";
 
 export interface Runs {
   readonly sources: readonly Source[];
   readonly summaries: readonly Summary[];
   /** Opens the run at an index, or returns to the table if the index is undefined. */
-  readonly onChoose: (place: number | undefined) => void;
+  readonly onChoose: (index: number | undefined) => void;
 }
 
 export function RunList(runs: Runs): JSX.Element {
   const { sources, summaries, onChoose } = runs;
-  const names = namesOf(runs);
+  const names = uniqueRunNames(runs);
   return (
     <main class="run-list">
       <div class="headline">
@@ -33,14 +33,14 @@ export function RunList(runs: Runs): JSX.Element {
           </tr>
         </thead>
         <tbody>
-          {sources.map(({ name }, place) => (
-            <tr key={place}>
+          {sources.map(({ name }, index) => (
+            <tr key={index}>
               <th scope="row">
-                <button type="button" class="link" title={name} onClick={() => onChoose(place)}>
-                  {names[place]}
+                <button type="button" class="link" title={name} onClick={() => onChoose(index)}>
+                  {names[index]}
                 </button>
               </th>
-              <Findings summary={summaries[place]} />
+              <Findings summary={summaries[index]} />
             </tr>
           ))}
         </tbody>
@@ -65,7 +65,7 @@ function Findings({ summary }: { readonly summary: Summary | undefined }): JSX.E
       </td>
       <td>
         {wasMachineBusy && <p>The machine was busy.</p>}
-        {[...failures.map(besideBadge), ...(problem === undefined ? [] : [problem])].map((text) => (
+        {[...failures.map(withoutFailedPrefix), ...(problem === undefined ? [] : [problem])].map((text) => (
           <p key={text}>{text}</p>
         ))}
       </td>
@@ -83,7 +83,7 @@ function Findings({ summary }: { readonly summary: Summary | undefined }): JSX.E
 
 /** The controls above a single run. */
 export function RunControls(
-  props: Runs & { readonly chosen: number; readonly onCompare: (place: number) => void },
+  props: Runs & { readonly chosen: number; readonly onCompare: (index: number) => void },
 ): JSX.Element {
   const { sources, chosen, onChoose, onCompare } = props;
   return (
@@ -98,10 +98,10 @@ export function RunControls(
         onChange={(event) => onCompare(Number(event.currentTarget.value))}
       >
         <option value="">Compare with …</option>
-        {namesOf(props).map(
-          (name, place) =>
-            place !== chosen && (
-              <option key={place} value={place}>
+        {uniqueRunNames(props).map(
+          (name, index) =>
+            index !== chosen && (
+              <option key={index} value={index}>
                 {name}
               </option>
             ),
@@ -112,13 +112,13 @@ export function RunControls(
 }
 
 /** Returns a unique name for each run. Duplicates get the file name as a suffix, or else their position. */
-export function namesOf({ sources, summaries }: Pick<Runs, "sources" | "summaries">): readonly string[] {
-  const runs = sources.map(({ name: file }, place) => ({ file, name: summaries[place]?.name ?? file }));
+export function uniqueRunNames({ sources, summaries }: Pick<Runs, "sources" | "summaries">): readonly string[] {
+  const runs = sources.map(({ name: file }, index) => ({ file, name: summaries[index]?.name ?? file }));
   const byName = Map.groupBy(runs, ({ name }) => name);
-  return runs.map(({ name, file }, place) => {
+  return runs.map(({ name, file }, index) => {
     const namesakes = byName.get(name) ?? [];
     if (namesakes.length === 1) return name;
-    return `${name} (${namesakes.filter((other) => other.file === file).length === 1 ? file : place + 1})`;
+    return `${name} (${namesakes.filter((other) => other.file === file).length === 1 ? file : index + 1})`;
   });
 }
 
@@ -131,6 +131,6 @@ function titleOf({ sources, summaries }: Runs): string {
     [count("not recorded"), "without a verdict"],
     [sources.length - summaries.length, "not read yet"],
   ] as const;
-  const told = parts.filter(([number]) => number > 0).map((part) => part.join(" "));
-  return `${sources.length} runs: ${told.join(", ")}`;
+  const counts = parts.filter(([number]) => number > 0).map((part) => part.join(" "));
+  return `${sources.length} runs: ${counts.join(", ")}`;
 }

@@ -2,7 +2,7 @@
 // memory.
 import { useEffect, useState } from "preact/hooks";
 import { type Cause, type Diagnosis, plainText, type Recording, story } from "../../../src/lab/explain/index.ts";
-import { diagnosisOf, nameOf } from "../outcome.ts";
+import { diagnosisOf, runName } from "../outcome.ts";
 import { type Progress, readTrace } from "../read/read-trace.ts";
 import type { Source } from "../read/source.ts";
 
@@ -19,18 +19,18 @@ export interface Summary extends Pick<Diagnosis, "verdict" | "failures"> {
 export function useSummaries(sources: readonly Source[]): readonly Summary[] {
   const [summaries, setSummaries] = useState<readonly Summary[]>([]);
   useEffect(() => {
-    const control = new AbortController();
+    const controller = new AbortController();
     const readAll = async (): Promise<void> => {
       for (const source of sources) {
-        const { recording, progress } = await read(source, control.signal);
-        if (control.signal.aborted) return;
+        const { recording, progress } = await read(source, controller.signal);
+        if (controller.signal.aborted) return;
         const summary = summaryOf(recording, progress, source);
         setSummaries((before) => [...before, summary]);
       }
     };
     setSummaries([]);
     if (sources.length > 1) void readAll();
-    return () => control.abort();
+    return () => controller.abort();
   }, [sources]);
   return summaries;
 }
@@ -48,12 +48,12 @@ function read(source: Source, signal: AbortSignal): Promise<{ recording: Recordi
 
 function summaryOf(recording: Recording, progress: Progress, source: Source): Summary {
   const { verdict = "not recorded", failures = [], causes = [], busyMachine } = diagnosisOf(recording, progress) ?? {};
-  const told = verdict !== "passed" && causes.length === 0 ? story(recording) : undefined;
+  const failureStory = verdict !== "passed" && causes.length === 0 ? story(recording) : undefined;
   const { damage, problem = damage && `Corrupt at line ${damage.line.toLocaleString("en")}: ${damage.reason}.` } =
     progress;
-  const cause = causes[0] ?? (told && { title: plainText(told.title) });
+  const cause = causes[0] ?? (failureStory && { title: plainText(failureStory.title) });
   return {
-    name: nameOf(recording, source),
+    name: runName(recording, source),
     wasMachineBusy: busyMachine !== undefined,
     verdict,
     failures,

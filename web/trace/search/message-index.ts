@@ -20,7 +20,7 @@ export class MessageIndex {
   #earliest = new Float64Array(0);
   #latest = new Float64Array(0);
   #times: MessageTimes | undefined;
-  #timesFound: Uint8Array | undefined;
+  #cachedMatches: Uint8Array | undefined;
   #eventCount = -1;
   #members = 0;
 
@@ -29,10 +29,10 @@ export class MessageIndex {
   }
 
   /**
-   * Returns the rows of `recording.messages` that overlap a time range. If `found` is given, returns only messages
+   * Returns the rows of `recording.messages` that overlap a time range. If `matches` is given, returns only messages
    * whose send, delivery or drop event matches the search.
    */
-  rowsIn({ from, to }: TimeRange, found?: Uint8Array): readonly number[] {
+  rowsIn({ from, to }: TimeRange, matches?: Uint8Array): readonly number[] {
     this.#update();
     const { messages } = this.#recording;
     const rows: number[] = [];
@@ -41,34 +41,34 @@ export class MessageIndex {
       const end = Math.min(messages.count, (group + 1) * ROWS_PER_GROUP);
       for (let row = group * ROWS_PER_GROUP; row < end; row++) {
         const sentAt = messages.sentAt.values[row] ?? 0;
-        if (sentAt < to && this.#endOf(row) >= from && this.#isShown(row, found)) rows.push(row);
+        if (sentAt < to && this.#endOf(row) >= from && this.#isShown(row, matches)) rows.push(row);
       }
     }
     return rows;
   }
 
   /** How many messages overlap a range. */
-  count({ from, to }: TimeRange, found?: Uint8Array): number {
-    const { sent, ended } = this.timesOf(found);
+  count({ from, to }: TimeRange, matches?: Uint8Array): number {
+    const { sent, ended } = this.timesOf(matches);
     return sent.reduce((sum, times) => sum + countBefore(times, to), 0) - countBefore(ended, from);
   }
 
   /** The times of all messages, or of those that a search has found. */
-  timesOf(found?: Uint8Array): MessageTimes {
+  timesOf(matches?: Uint8Array): MessageTimes {
     this.#update();
-    if (this.#times === undefined || this.#timesFound !== found) {
-      this.#times = this.#sortedTimes(found);
-      this.#timesFound = found;
+    if (this.#times === undefined || this.#cachedMatches !== matches) {
+      this.#times = this.#sortedTimes(matches);
+      this.#cachedMatches = matches;
     }
     return this.#times;
   }
 
-  #sortedTimes(found: Uint8Array | undefined): MessageTimes {
+  #sortedTimes(matches: Uint8Array | undefined): MessageTimes {
     const { messages, replicas } = this.#recording;
     const [sent, lost]: [number[][], number[][]] = [replicas.map(() => []), replicas.map(() => [])];
     const ended: number[] = [];
     for (let row = 0; row < messages.count; row++) {
-      if (!this.#isShown(row, found)) continue;
+      if (!this.#isShown(row, matches)) continue;
       const [sender = 0, sentAt = 0] = [messages.from.values[row], messages.sentAt.values[row]];
       sent[sender]?.push(sentAt);
       if (messages.outcome.values[row] === OUTCOME.lost) lost[sender]?.push(sentAt);
@@ -84,12 +84,14 @@ export class MessageIndex {
   }
 
   /** Whether a message is between members, is not a heartbeat, and matches the search, if any. */
-  #isShown(row: number, found: Uint8Array | undefined): boolean {
+  #isShown(row: number, matches: Uint8Array | undefined): boolean {
     const { messages } = this.#recording;
     if (messages.isQuiet.values[row] === 1) return false;
     if (Math.max(messages.from.values[row] ?? 0, messages.to.values[row] ?? 0) >= this.#members) return false;
     return (
-      found === undefined || found[messages.sent.values[row] ?? 0] === 1 || found[messages.ended.values[row] ?? 0] === 1
+      matches === undefined ||
+      matches[messages.sent.values[row] ?? 0] === 1 ||
+      matches[messages.ended.values[row] ?? 0] === 1
     );
   }
 

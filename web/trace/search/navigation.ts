@@ -2,13 +2,13 @@
 import type { Recording } from "../../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../../src/lab/trace/index.ts";
 import type { TimeRange } from "../../shared/timeline/time-scale.ts";
-import { isAbout, isStep } from "../event-line.ts";
+import { isAbout, isSteppingStop } from "../event-line.ts";
 import { electionsOf } from "../moment.ts";
 import type { MessageIndex } from "./message-index.ts";
 
 export type Goal = "event" | "election" | "commit" | "violation";
 
-export interface Walk {
+export interface SeekOptions {
   readonly goal: Goal;
   readonly direction: 1 | -1;
   /** Only events of this member. */
@@ -18,15 +18,15 @@ export interface Walk {
 }
 
 /** Returns the nearest matching event after or before `from`, or undefined if there is none. */
-export function nextEvent(recording: Recording, from: number, walk: Walk): number | undefined {
-  const { goal, direction, member, found } = walk;
+export function nextEvent(recording: Recording, from: number, options: SeekOptions): number | undefined {
+  const { goal, direction, member, found } = options;
   const elections = goal === "election" ? electionsOf(recording) : undefined;
   const passes = (event: number): boolean => {
     switch (goal) {
       case "event":
         if (found !== undefined && found[event] !== 1) return false;
         if (member !== undefined && !isAbout(recording.event(event), member)) return false;
-        return isStep(recording, event) || found !== undefined;
+        return isSteppingStop(recording, event) || found !== undefined;
       case "election":
         return elections?.has(event) === true;
       case "commit":
@@ -45,7 +45,7 @@ export function nextEvent(recording: Recording, from: number, walk: Walk): numbe
 const MESSAGES_CLOSE = 24;
 
 /** Returns a time range around `ms` that is narrow enough to show individual messages. */
-export function closeUp(recording: Recording, index: MessageIndex, ms: number): TimeRange {
+export function closeUpRange(recording: Recording, index: MessageIndex, ms: number): TimeRange {
   let half = 8;
   const limit = Math.max(half, recording.endMs);
   for (; half < limit; half *= 1.5) {
@@ -55,11 +55,11 @@ export function closeUp(recording: Recording, index: MessageIndex, ms: number): 
 }
 
 /** Clamps a range to the run, and to a minimum length that avoids rounding errors. */
-export function within(whole: TimeRange, { from, to }: TimeRange): TimeRange {
-  const all = whole.to - whole.from;
-  const span = Math.min(Math.max(to - from, 0.05), all * 1.02);
+export function clampRange(whole: TimeRange, { from, to }: TimeRange): TimeRange {
+  const runLength = whole.to - whole.from;
+  const span = Math.min(Math.max(to - from, 0.05), runLength * 1.02);
   const middle = (from + to) / 2;
-  const low = Math.min(Math.max(middle - span / 2, whole.from - all * 0.01), whole.to + all * 0.01 - span);
+  const low = Math.min(Math.max(middle - span / 2, whole.from - runLength * 0.01), whole.to + runLength * 0.01 - span);
   return { from: low, to: low + span };
 }
 

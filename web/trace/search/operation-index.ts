@@ -49,6 +49,6 @@ export class OperationIndex {
     const { invokedAt, returnedAt } = this.times;
     return this.#recording.operations.all
       .slice(0, countBefore(invokedAt, to))
-      .filter((_, place) => (returnedAt[place] ?? 0) >= from);
+      .filter((_, index) => (returnedAt[index] ?? 0) >= from);
   }
 }

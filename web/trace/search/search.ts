@@ -3,7 +3,7 @@ import type { Recording } from "../../../src/lab/explain/index.ts";
 import type { TraceEvent } from "../../../src/lab/trace/index.ts";
 import { isAbout } from "../event-line.ts";
 
-export interface Found {
+export interface SearchResult {
   /** By event number: 1 where it matches. */
   readonly events: Uint8Array;
   readonly count: number;
@@ -15,14 +15,18 @@ const CHUNK_EVENTS = 20_000;
  * Searches a run in chunks. Every word must match: a member's whole name, `term:6` or `t6`, or a part of the event's
  * text.
  */
-export async function search(recording: Recording, query: string, signal: AbortSignal): Promise<Found | undefined> {
+export async function search(
+  recording: Recording,
+  query: string,
+  signal: AbortSignal,
+): Promise<SearchResult | undefined> {
   const tests = parseQuery(recording, query);
   if (tests.length === 0) return undefined;
   const events = new Uint8Array(recording.eventCount + 1);
   let count = 0;
   for (let number = 1; number < events.length; number++) {
     const event = recording.event(number);
-    const sent = sentWith(recording, event);
+    const sent = matchingSend(recording, event);
     if (tests.every((test) => test(event) || (sent !== undefined && test(sent)))) {
       events[number] = 1;
       count++;
@@ -49,12 +53,12 @@ function parseQuery(recording: Recording, query: string): readonly Test[] {
       const term = /^t(\d+)$/i.exec(word)?.[1];
       if (term !== undefined) return (event) => termOf(recording, event) === Number(term);
       const part = word.toLowerCase();
-      return (event) => textIn(event).toLowerCase().includes(part);
+      return (event) => searchableText(event).toLowerCase().includes(part);
     });
 }
 
 /** A delivery or drop matches by the content of its send event. */
-function sentWith(recording: Recording, end: TraceEvent): TraceEvent | undefined {
+function matchingSend(recording: Recording, end: TraceEvent): TraceEvent | undefined {
   if (end.type !== "deliver" && end.type !== "drop") return undefined;
   return recording.sendOf(recording.messages.rowOf(end.id));
 }
@@ -69,7 +73,7 @@ function termOf(recording: Recording, event: TraceEvent): number | undefined {
 }
 
 /** The searchable text of an event, without its numbers. */
-function textIn(event: TraceEvent): string {
+function searchableText(event: TraceEvent): string {
   const words: unknown[] = [event.type];
   for (const [name, value] of Object.entries(event)) {
     if (typeof value === "string" && name !== "type") words.push(value);

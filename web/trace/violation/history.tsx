@@ -18,12 +18,12 @@ export function History({ picture, selected, onSelect }: HistoryProps): JSX.Elem
     section.current?.querySelector('[aria-pressed="true"]')?.scrollIntoView({ block: "nearest", inline: "center" });
   }, [selected]);
   // Short histories fill the page.
-  const share = (characters: number): string => `${(100 * characters) / width}%`;
+  const toPercent = (characters: number): string => `${(100 * characters) / width}%`;
   return (
     <section ref={section} class="history" aria-label="Operations">
       <div class="plane" style={{ width: `max(100%, ${width}ch)`, "--rows": rows.length } as CSSProperties}>
         {labelsOf(times, columns).map(({ at, text }) => (
-          <span key={at} class="time" style={{ left: share(at) }}>
+          <span key={at} class="time" style={{ left: toPercent(at) }}>
             {text}
           </span>
         ))}
@@ -42,7 +42,7 @@ export function History({ picture, selected, onSelect }: HistoryProps): JSX.Elem
               aria-pressed={operation === selected}
               data-state={operationState(place, isBlocked)}
               data-open={to === undefined || undefined}
-              style={{ left: share(left), width: share(length), "--row": row } as CSSProperties}
+              style={{ left: toPercent(left), width: toPercent(length), "--row": row } as CSSProperties}
               onClick={() => onSelect(operation)}
             >
               <span>{description}</span>
@@ -57,23 +57,26 @@ export function History({ picture, selected, onSelect }: HistoryProps): JSX.Elem
   );
 }
 
-const LABELS_APART = 12;
+const LABEL_SPACING_MIN = 12;
 
 /** Returns the time labels of the columns, omitting those that would overlap. */
 function labelsOf(
   times: readonly number[],
   columns: readonly number[],
 ): readonly { readonly at: number; readonly text: string }[] {
-  let free = 0;
+  let nextFreeX = 0;
   return timeTexts(times).flatMap((text, column) => {
     const at = columns[column] ?? 0;
-    if (at < free) return [];
-    free = at + Math.max(text.length + 2, LABELS_APART);
+    if (at < nextFreeX) return [];
+    nextFreeX = at + Math.max(text.length + 2, LABEL_SPACING_MIN);
     return [{ at, text }];
   });
 }
 
-function operationState(place: number | undefined, isBlocked: boolean | undefined): "misfit" | "left-out" | undefined {
+function operationState(
+  orderPosition: number | undefined,
+  isBlocked: boolean | undefined,
+): "misfit" | "left-out" | undefined {
   if (isBlocked) return "misfit";
-  return place === undefined ? "left-out" : undefined;
+  return orderPosition === undefined ? "left-out" : undefined;
 }

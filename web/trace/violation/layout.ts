@@ -12,9 +12,9 @@ export interface HistoryLayout {
 }
 
 /** Labels longer than this are truncated. */
-const WORDS_MAX = 28;
+const LABEL_LENGTH_MAX = 28;
 /** The gap between columns, and between an operation's label and its end. */
-const APART = 2;
+const GAP = 2;
 /** The room for the last column's time label. */
 const MARGIN = 12;
 
@@ -24,10 +24,10 @@ export function layoutOf({ operations, times }: Pick<ViolationPicture, "operatio
   // The extra column is for operations that never return.
   for (let column = 0; column <= times.length; column++) {
     const ends = (endingAt.get(column) ?? []).map(({ from, description }) => {
-      return (columns[from] ?? 0) + Math.min(WORDS_MAX, description.length) + APART;
+      return (columns[from] ?? 0) + Math.min(LABEL_LENGTH_MAX, description.length) + GAP;
     });
-    const apart = column < times.length ? APART : MARGIN;
-    columns.push(Math.max(0, (columns[column - 1] ?? -apart) + apart, ...ends));
+    const gap = column < times.length ? GAP : MARGIN;
+    columns.push(Math.max(0, (columns[column - 1] ?? -gap) + gap, ...ends));
   }
   return { width: columns.at(-1) ?? 0, columns, points: linearizationPoints(operations, columns) };
 }

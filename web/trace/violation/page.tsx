@@ -4,16 +4,16 @@ import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import type { PicturedOperation, ViolationPicture } from "../../../src/lab/checker/index.ts";
 import { Causes } from "../../shared/causes.tsx";
-import { type KeyList, KeysDialog } from "../../shared/keys-dialog.tsx";
+import { KeysDialog, type ShortcutList } from "../../shared/keys-dialog.tsx";
 import { TopBar } from "../../shared/top-bar.tsx";
 import { isBrowserShortcutOrTyping, usePageKeys } from "../keys.ts";
-import { countOf } from "../panels/headline-bar.tsx";
+import { formatOperationCount } from "../panels/headline-bar.tsx";
 import type { Source } from "../read/source.ts";
 import { sentence } from "../sentence.ts";
 import { History } from "./history.tsx";
 import { timeTexts } from "./layout.ts";
 
-const KEYS: KeyList = [
+const SHORTCUTS: ShortcutList = [
   ["← →", "previous, next operation"],
   ["V", "the operation that cannot be linearized"],
   ["P", "larger text, for projectors"],
@@ -30,10 +30,10 @@ export function ViolationPage({ source }: { readonly source: Source }): JSX.Elem
     };
     void read().then(setPicture);
   }, [source]);
-  const facts = picture === undefined ? [] : [`model ${picture.model}`, countOf(picture.historyLength)];
+  const facts = picture === undefined ? [] : [`model ${picture.model}`, formatOperationCount(picture.historyLength)];
   return (
     <div class="page">
-      <TopBar page="trace" places={{}} facts={[source.name, ...facts]} />
+      <TopBar page="trace" pageUrls={{}} facts={[source.name, ...facts]} />
       {picture !== undefined && <Violation picture={picture} />}
     </div>
   );
@@ -41,24 +41,24 @@ export function ViolationPage({ source }: { readonly source: Source }): JSX.Elem
 
 function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Element | null {
   const { operations, rows, part, reason, remark, hidden } = picture;
-  const misfit = operations.find(({ isBlocked }) => isBlocked);
+  const blockedOperation = operations.find(({ isBlocked }) => isBlocked);
   const [chosen, setChosen] = useState<PicturedOperation>();
-  const selected = chosen ?? misfit;
+  const selected = chosen ?? blockedOperation;
   const { areKeysShown, hideKeys } = usePageKeys();
   useLayoutEffect(() => {
-    const press = (event: KeyboardEvent): void => {
+    const onKeyDown = (event: KeyboardEvent): void => {
       const by = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
       if (isBrowserShortcutOrTyping(event) || (by === undefined && event.key.toLowerCase() !== "v")) return;
       event.preventDefault();
-      setChosen((before = misfit) => {
-        const place = before === undefined ? -1 : operations.indexOf(before);
-        return by === undefined ? misfit : (operations[place + by] ?? before);
+      setChosen((before = blockedOperation) => {
+        const index = before === undefined ? -1 : operations.indexOf(before);
+        return by === undefined ? blockedOperation : (operations[index + by] ?? before);
       });
     };
-    addEventListener("keydown", press);
-    return () => removeEventListener("keydown", press);
+    addEventListener("keydown", onKeyDown);
+    return () => removeEventListener("keydown", onKeyDown);
   }, [picture]);
-  if (misfit === undefined || selected === undefined) return null;
+  if (blockedOperation === undefined || selected === undefined) return null;
   return (
     <main class="viewer">
       <div class="headline">
@@ -68,19 +68,19 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
             class="badge"
             data-verdict="failed"
             title="Show the operation"
-            onClick={() => setChosen(misfit)}
+            onClick={() => setChosen(blockedOperation)}
           >
             <span aria-hidden="true">✕</span> Not linearizable
           </button>
           <h1>
-            <code>{misfit.description}</code> by {processLabel(misfit.process)} cannot be linearized
+            <code>{blockedOperation.description}</code> by {processLabel(blockedOperation.process)} cannot be linearized
           </h1>
           <p class="second">
             {sentence(part === "" ? reason : `${part}: ${reason}`)}{" "}
             {remark !== undefined && <strong>{sentence(remark)}</strong>}
           </p>
         </div>
-        {hidden > 0 && <p class="verdict">{countOf(hidden)} further away are not shown</p>}
+        {hidden > 0 && <p class="verdict">{formatOperationCount(hidden)} further away are not shown</p>}
       </div>
       <div class="run violation">
         <div class="members">
@@ -98,54 +98,59 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
               <h2>
                 <code>{selected.description}</code> by {processLabel(selected.process)}
               </h2>
-              {factsOf(selected, picture).map((fact) => (
+              {describeOperation(selected, picture).map((fact) => (
                 <p key={fact}>{fact}</p>
               ))}
             </section>
             <LegalOrder
               picture={picture}
-              misfit={misfit}
-              goTo={(place) => setChosen(operations.find((each) => each.place === place) ?? misfit)}
+              blockedOperation={blockedOperation}
+              goTo={(position) => setChosen(operations.find((each) => each.place === position) ?? blockedOperation)}
             />
           </div>
         </div>
       </div>
-      {areKeysShown && <KeysDialog keys={KEYS} onClose={hideKeys} />}
+      {areKeysShown && <KeysDialog keys={SHORTCUTS} onClose={hideKeys} />}
     </main>
   );
 }
 
-const STEPS = 10;
+const INITIAL_STEPS_MAX = 10;
 
 /** Lists the order backwards, from the operation that cannot be linearized. */
 function LegalOrder({
   picture: { order, orderLength, initialState },
-  misfit,
+  blockedOperation,
   goTo,
 }: {
   readonly picture: ViolationPicture;
-  readonly misfit: PicturedOperation;
+  readonly blockedOperation: PicturedOperation;
   /** Selects the operation at a position in the order. 0 selects the operation that cannot be linearized. */
-  readonly goTo: (place: number) => void;
+  readonly goTo: (position: number) => void;
 }): JSX.Element {
-  const [isLong, setLong] = useState(false);
-  const shown = isLong ? order : order.slice(-STEPS);
-  const left = orderLength - shown.length;
+  const [isExpanded, setExpanded] = useState(false);
+  const shown = isExpanded ? order : order.slice(-INITIAL_STEPS_MAX);
+  const hiddenCount = orderLength - shown.length;
   const steps = shown.toReversed().map(({ place, process, description, state }) => {
     const by = ` by ${processLabel(process)}, then the value is `;
     return { event: place, at: 0, text: [{ strong: `${place} ` }, { code: description }, by, { code: state }] };
   });
-  const last = { event: 0, at: 0, text: [{ code: misfit.description }, " cannot be linearized"], isBroken: true };
+  const last = {
+    event: 0,
+    at: 0,
+    text: [{ code: blockedOperation.description }, " cannot be linearized"],
+    isBroken: true,
+  };
   return (
     <section>
       <h2>The longest legal order of the earlier operations</h2>
       <p class="quiet">Numbers in the diagram show when each operation could have taken effect.</p>
       <Causes steps={[last, ...steps]} goTo={goTo} />
-      {left > 0 ? (
+      {hiddenCount > 0 ? (
         <p>
-          {countOf(left)} before{" "}
-          {!isLong && (
-            <button type="button" class="button" onClick={() => setLong(true)}>
+          {formatOperationCount(hiddenCount)} before{" "}
+          {!isExpanded && (
+            <button type="button" class="button" onClick={() => setExpanded(true)}>
               Show more
             </button>
           )}
@@ -159,14 +164,17 @@ function LegalOrder({
   );
 }
 
-function factsOf({ from, to, lines, place, isBlocked }: PicturedOperation, picture: ViolationPicture): string[] {
+function describeOperation(
+  { from, to, lines, place, isBlocked }: PicturedOperation,
+  picture: ViolationPicture,
+): string[] {
   const times = timeTexts(picture.times);
   const where = `${lines.length === 1 ? "line" : "lines"} ${lines.join(" and ")}`;
   return [
     to === undefined
       ? `Called at ${times[from]}, ${where}. Its outcome is unknown: it may take effect at any later time, or never.`
       : `Called at ${times[from]}, returned at ${times[to]}, ${where}.`,
-    placeInOrderText(place, isBlocked),
+    orderPositionText(place, isBlocked),
   ];
 }
 
@@ -175,7 +183,7 @@ function processLabel(process: string): string {
   return /^\d+$/.test(process) ? `process ${process}` : process;
 }
 
-function placeInOrderText(place: number | undefined, isBlocked: boolean | undefined): string {
-  if (place !== undefined) return `Number ${place} in the legal order.`;
+function orderPositionText(position: number | undefined, isBlocked: boolean | undefined): string {
+  if (position !== undefined) return `Number ${position} in the legal order.`;
   return isBlocked ? "No legal order can include this operation." : "Not in the legal order.";
 }

@@ -25,12 +25,12 @@ export function alarmCommand(): Command {
     .addCommand(subcommand("disarm", "clear all alarms", disarmAlarms));
 }
 
-function subcommand(name: string, summary: string, act: (session: Session) => Promise<AlarmResponse>): Command {
+function subcommand(name: string, summary: string, action: (session: Session) => Promise<AlarmResponse>): Command {
   return new DatabaseCommand(name)
     .summary(summary)
     .description(`${summary.slice(0, 1).toUpperCase()}${summary.slice(1)}. Prints the member and type of each alarm.`)
     .addHelpText("after", HELP)
-    .sessionAction(async (session) => session.print(alarmsRendering(await act(session))));
+    .sessionAction(async (session) => session.print(alarmsRendering(await action(session))));
 }
 
 /** The active alarms of the whole cluster. */

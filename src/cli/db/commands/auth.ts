@@ -8,7 +8,7 @@ import {
   Tokens,
 } from "../../../protocol/etcd/proto/index.ts";
 import { continueWhenOutputIsClosed } from "../../closed-output.ts";
-import { authStatusRendering, doneRendering } from "../output/auth-renderings.ts";
+import { authStatusRendering, successRendering } from "../output/auth-renderings.ts";
 import { retryTransient } from "../retry-transient.ts";
 import { DatabaseCommand, type DatabaseFlags, inSession } from "../session.ts";
 
@@ -52,7 +52,7 @@ export function authCommand(): Command {
     .addCommand(
       subcommand("enable", "enable authentication").sessionAction(async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.authEnable, {}, write);
-        print(doneRendering(AuthEnableResponseSchema, response, "Authentication Enabled"));
+        print(successRendering(AuthEnableResponseSchema, response, "Authentication Enabled"));
       }),
     )
     .addCommand(
@@ -65,14 +65,14 @@ export function authCommand(): Command {
     .addCommand(
       subcommand("disable", "disable authentication").sessionAction(async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.authDisable, {}, write);
-        print(doneRendering(AuthDisableResponseSchema, response, "Authentication Disabled"));
+        print(successRendering(AuthDisableResponseSchema, response, "Authentication Disabled"));
       }),
     )
     .addCommand(
       subcommand("rotate-token-key", "replace the key that signs tokens; all tokens become invalid").sessionAction(
         async ({ connection, write, print }) => {
           const response = await connection.unary(Tokens.method.rotateKey, {}, write);
-          print(doneRendering(RotateKeyResponseSchema, response, "Token key replaced"));
+          print(successRendering(RotateKeyResponseSchema, response, "Token key replaced"));
         },
       ),
     )

@@ -4,7 +4,7 @@ import { printable } from "../../../base/index.ts";
 import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { continueWhenOutputIsClosed } from "../../closed-output.ts";
-import { askEach, endpointsToAsk } from "../each-endpoint.ts";
+import { callEachEndpoint, endpointsToQuery } from "../each-endpoint.ts";
 import { DatabaseCommand, type DatabaseFlags } from "../session.ts";
 
 export function defragCommand(): Command {
@@ -16,12 +16,14 @@ export function defragCommand(): Command {
     .option("--cluster", "defragment all members of the cluster, not only --endpoints", false)
     .sessionAction(async (session, flags: DatabaseFlags & { readonly cluster: boolean }) => {
       continueWhenOutputIsClosed();
-      for (const endpoint of await endpointsToAsk(session, flags)) {
-        const [done] = await askEach([endpoint], session.flags, (connection) =>
+      for (const endpoint of await endpointsToQuery(session, flags)) {
+        const [result] = await callEachEndpoint([endpoint], session.flags, (connection) =>
           connection.unary(Maintenance.method.defragment, {}, session.write),
         );
-        if (done !== undefined && "error" in done) {
-          writeStderr(`Failed to defragment etcd member[${printable(endpoint)}] (${printable(done.error.message)})\n`);
+        if (result !== undefined && "error" in result) {
+          writeStderr(
+            `Failed to defragment etcd member[${printable(endpoint)}] (${printable(result.error.message)})\n`,
+          );
           process.exitCode = 1;
         } else writeStdout(`Finished defragmenting etcd member[${printable(endpoint)}]\n`);
       }

@@ -6,7 +6,7 @@ import { KV, Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { integer } from "../../flags.ts";
 import { programName } from "../../package.ts";
-import { askEach, endpointsToDiagnose, reportFailedEndpoints } from "../each-endpoint.ts";
+import { callEachEndpoint, endpointsToDiagnose, reportFailedEndpoints } from "../each-endpoint.ts";
 import { hintLine } from "../hints.ts";
 import {
   type EndpointHealth,
@@ -51,14 +51,14 @@ function statusCommand(): Command {
     .addHelpText("after", HELP)
     .sessionAction(async (session, flags: DatabaseFlags & ClusterFlag) => {
       const endpoints = await endpointsToDiagnose(session, flags);
-      const answers = await askEach(endpoints, session.flags, (connection) =>
+      const answers = await callEachEndpoint(endpoints, session.flags, (connection) =>
         connection.unary(Maintenance.method.status, {}, session.read),
       );
-      const found = reportFailedEndpoints(
+      const successes = reportFailedEndpoints(
         answers,
         (endpoint, why) => `Failed to get the status of endpoint ${endpoint} (${why})`,
       );
-      session.print(statusRendering(found.map(({ endpoint, answer }) => ({ endpoint, status: answer }))));
+      session.print(statusRendering(successes.map(({ endpoint, answer }) => ({ endpoint, status: answer }))));
     });
 }
 
@@ -101,14 +101,14 @@ function hashKvCommand(): Command {
     .addHelpText("after", HELP)
     .sessionAction(async (session, flags: DatabaseFlags & ClusterFlag & { readonly rev: number }) => {
       const endpoints = await endpointsToDiagnose(session, flags);
-      const answers = await askEach(endpoints, session.flags, (connection) =>
+      const answers = await callEachEndpoint(endpoints, session.flags, (connection) =>
         connection.unary(Maintenance.method.hashKV, { revision: BigInt(flags.rev) }, session.read),
       );
-      const found = reportFailedEndpoints(
+      const successes = reportFailedEndpoints(
         answers,
         (endpoint, why) => `Failed to get the hash of endpoint ${endpoint} (${why})`,
       );
-      session.print(hashesRendering(found.map(({ endpoint, answer }) => ({ endpoint, hash: answer }))));
+      session.print(hashesRendering(successes.map(({ endpoint, answer }) => ({ endpoint, hash: answer }))));
     });
 }
 
@@ -117,7 +117,7 @@ async function checkHealth(
   { flags, read }: Session,
 ): Promise<EndpointHealth & { readonly failure: unknown }> {
   const startMs = performance.now();
-  const [answer] = await askEach([endpoint], flags, (connection) =>
+  const [answer] = await callEachEndpoint([endpoint], flags, (connection) =>
     connection.unary(KV.method.range, { key: Buffer.from("health") }, read),
   );
   const failure = answer !== undefined && "error" in answer ? answer.error : undefined;
@@ -128,13 +128,13 @@ async function checkHealth(
 
 /** Warns about active alarms. A cluster with an alarm passes the read check even though it rejects puts. */
 async function warnOfAlarms(endpoint: string, { flags, read }: Session): Promise<void> {
-  const [listed] = await askEach([endpoint], flags, (connection) => listAlarms({ connection, read }));
-  if (listed === undefined) return;
-  if ("error" in listed) {
-    writeStderr(`keelson: warning: cannot check the alarms: ${printable(listed.error.message)}\n`);
+  const [result] = await callEachEndpoint([endpoint], flags, (connection) => listAlarms({ connection, read }));
+  if (result === undefined) return;
+  if ("error" in result) {
+    writeStderr(`keelson: warning: cannot check the alarms: ${printable(result.error.message)}\n`);
     return;
   }
-  for (const type of new Set(listed.answer.alarms.map(({ alarm }) => alarmName(alarm))))
+  for (const type of new Set(result.answer.alarms.map(({ alarm }) => alarmName(alarm))))
     writeStderr(
       `keelson: warning: the ${type} alarm is active, so puts are refused; see ${programName()} alarm --help\n`,
     );

@@ -13,7 +13,7 @@ import { connectionOptions } from "../connect.ts";
 import { REVISION } from "../kv-requests.ts";
 import { TransferDisplay } from "../output/transfer-display.ts";
 import { CommandFailure, DatabaseCommand, type DatabaseFlags, inSession, type Session } from "../session.ts";
-import { formatRecord, IMPORT_KEYS_MAX, keyCount } from "../transfer/key-file.ts";
+import { formatKeyCount, formatRecord, IMPORT_KEYS_MAX } from "../transfer/key-file.ts";
 import { formatBytes } from "../units.ts";
 
 interface ExportFlags extends DatabaseFlags {
@@ -122,7 +122,7 @@ async function printKeys(keys: AsyncIterable<ExportedKey>): Promise<void> {
     if (exported > 0) writeStderr("The export is incomplete; discard its output.\n");
     throw error;
   }
-  writeStderr(`Exported ${keyCount(exported)}; skipped ${keyCount(leased)} with a lease\n`);
+  writeStderr(`Exported ${formatKeyCount(exported)}; skipped ${formatKeyCount(leased)} with a lease\n`);
   if (bytes > DATA_BYTES_MAX || exported > IMPORT_KEYS_MAX) {
     const limit = `${formatBytes(DATA_BYTES_MAX)} and ${IMPORT_KEYS_MAX} keys`;
     writeStderr(`keelson: warning: import accepts at most ${limit}; split this output between lines to import it\n`);

@@ -34,7 +34,7 @@ export function getCommand(): Command {
         if (flags.printValueOnly === true && flags.writeOut !== "simple") {
           throw new ConfigError("--print-value-only is for --write-out=simple only");
         }
-        const request = rangeRequestOf(Buffer.from(key), bytesOrNone(rangeEnd), flags);
+        const request = rangeRequestOf(Buffer.from(key), optionalBytes(rangeEnd), flags);
         await inSession(flags, async (session) => {
           const { connection, read, print } = session;
           const response = await (flags.stream === true
@@ -69,6 +69,6 @@ async function streamedRange(
   }
 }
 
-function bytesOrNone(text: string | undefined): Uint8Array | undefined {
+function optionalBytes(text: string | undefined): Uint8Array | undefined {
   return text === undefined ? undefined : Buffer.from(text);
 }

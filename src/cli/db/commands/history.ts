@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { history, type KeyValue, type WatchEvent } from "../../../client/index.ts";
 import { type SelectionFlags, selectionOf } from "../kv-requests.ts";
 import type { GoJson } from "../output/go-json.ts";
-import { cell, type Rendering } from "../output/rendering.ts";
+import { formatCell, type Rendering } from "../output/rendering.ts";
 import { DatabaseCommand, type DatabaseFlags, inSession } from "../session.ts";
 
 type HistoryFlags = DatabaseFlags & SelectionFlags;
@@ -39,8 +39,8 @@ export function historyCommand(): Command {
 function changeRendering({ type, kv }: WatchEvent, { isRange }: { readonly isRange: boolean }): Rendering {
   return {
     simple: (hex) => {
-      const columns = [`${kv.modRevision}`.padStart(8), type.padEnd(6), ...(isRange ? [cell(kv.key, hex)] : [])];
-      return `${[...columns, ...(type === "put" ? [cell(kv.value, hex)] : [])].join("  ").trimEnd()}\n`;
+      const columns = [`${kv.modRevision}`.padStart(8), type.padEnd(6), ...(isRange ? [formatCell(kv.key, hex)] : [])];
+      return `${[...columns, ...(type === "put" ? [formatCell(kv.value, hex)] : [])].join("  ").trimEnd()}\n`;
     },
     json: () => changeJson(type, kv),
     fields: () => ({

@@ -5,7 +5,7 @@ import { RpcError } from "../../../client/index.ts";
 import { DATA_BYTES_MAX, InputError, readText } from "../../../platform/input/index.ts";
 import { StatusLines, writeStderr } from "../../../platform/terminal/index.ts";
 import { ConfigError } from "../../flags.ts";
-import { cell, type Field, type Rendering } from "../output/rendering.ts";
+import { type Field, formatCell, type Rendering } from "../output/rendering.ts";
 import {
   CommandFailure,
   DatabaseCommand,
@@ -15,7 +15,7 @@ import {
   untilInterrupted,
 } from "../session.ts";
 import { Importer } from "../transfer/importer.ts";
-import { describeEntry, type Entry, IMPORT_KEYS_MAX, keyCount, parseKeyFile } from "../transfer/key-file.ts";
+import { describeEntry, type Entry, formatKeyCount, IMPORT_KEYS_MAX, parseKeyFile } from "../transfer/key-file.ts";
 import { formatBytes } from "../units.ts";
 
 interface ImportFlags extends DatabaseFlags {
@@ -72,7 +72,7 @@ function warnAboutDroppedFlags(entries: readonly Entry[]): void {
   const flagged = entries.filter(({ hasFlags }) => hasFlags);
   const [first] = flagged;
   if (first === undefined) return;
-  const keys = `${keyCount(flagged.length)}, starting with ${describeEntry(first)}`;
+  const keys = `${formatKeyCount(flagged.length)}, starting with ${describeEntry(first)}`;
   writeStderr(`keelson: warning: Consul's flags cannot be stored; non-zero flags are dropped from ${keys}\n`);
 }
 
@@ -89,7 +89,7 @@ async function importEntries(
     await importer.plan();
     checkMissingValues(importer, status);
     if (!dryRun && importer.changes.size > 0) {
-      status.show([`Writing ${keyCount(importer.changes.size)}`]);
+      status.show([`Writing ${formatKeyCount(importer.changes.size)}`]);
       await importer.write();
     }
   } catch (error) {
@@ -126,14 +126,14 @@ function importRendering(importer: Importer, { dryRun }: { readonly dryRun: bool
   return {
     simple: (hex) => {
       const { created, updated, unchanged, existing, leasedInInput, leasedInTarget } = counts;
-      const list = changes.map(([{ key }, action]) => `${action} ${cell(key, hex)}\n`).join("");
+      const list = changes.map(([{ key }, action]) => `${action} ${formatCell(key, hex)}\n`).join("");
       const changed = dryRun
         ? `Dry run: ${created} to create, ${updated} to update`
         : `${created} created, ${updated} updated`;
-      const kept = existing === undefined ? "" : `, ${existing} skipped as existing`;
+      const existingText = existing === undefined ? "" : `, ${existing} skipped as existing`;
       const leased = leasedInInput + leasedInTarget;
-      const places = leased === 0 ? "" : ` (${leasedInInput} in the input, ${leasedInTarget} in the target)`;
-      return `${list}${changed}, ${unchanged} unchanged${kept}, ${leased} skipped with a lease${places}\n`;
+      const leasedBreakdown = leased === 0 ? "" : ` (${leasedInInput} in the input, ${leasedInTarget} in the target)`;
+      return `${list}${changed}, ${unchanged} unchanged${existingText}, ${leased} skipped with a lease${leasedBreakdown}\n`;
     },
     json: () => {
       if (!dryRun) return counts;

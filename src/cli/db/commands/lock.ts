@@ -109,8 +109,8 @@ export function lockCommand(): Command {
 function warnAboutFlagsAfterProgram({ parent, options }: Command): void {
   const words = parent?.args.slice(1) ?? [];
   let operands = 0; // the lock's name, the program, and its arguments
-  for (let at = 0; at < words.length && words[at] !== "--"; at++) {
-    const word = words[at] ?? "";
+  for (let index = 0; index < words.length && words[index] !== "--"; index++) {
+    const word = words[index] ?? "";
     const [flag = ""] = word.split("=");
     if (!word.startsWith("-")) operands++;
     else if (operands >= 2 && AMBIGUOUS_FLAGS.includes(flag))
@@ -118,7 +118,7 @@ function warnAboutFlagsAfterProgram({ parent, options }: Command): void {
         `keelson: warning: ${flag} applies to keelson lock; to pass it to the program, put -- before the program\n`,
       );
     const takesValue = options.some(({ long, short, required }) => required && (word === long || word === short));
-    if (takesValue) at++;
+    if (takesValue) index++;
   }
 }
 
@@ -131,9 +131,9 @@ async function acquire(connection: Connection, waiter: Waiter, timeoutMs: number
     return lock;
   }
   using wait = new LinkedAbort([waiter.signal]);
-  const limited = { ...waiter, signal: wait.signal };
-  rejectIfBusyAfter(connection, limited, timeoutMs).catch((error: unknown) => wait.abort(error));
-  return await Lock.acquire(connection, limited);
+  const timedWaiter = { ...waiter, signal: wait.signal };
+  rejectIfBusyAfter(connection, timedWaiter, timeoutMs).catch((error: unknown) => wait.abort(error));
+  return await Lock.acquire(connection, timedWaiter);
 }
 
 /**

@@ -13,7 +13,7 @@ import {
 } from "../../../protocol/etcd/proto/index.ts";
 import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { ConfigError, integer } from "../../flags.ts";
-import { askEach } from "../each-endpoint.ts";
+import { callEachEndpoint } from "../each-endpoint.ts";
 import { memberRemovedRendering } from "../output/member-renderings.ts";
 import { isTransient, RetryableFailure, retryTransient } from "../retry-transient.ts";
 import { CommandFailure, DatabaseCommand, type DatabaseFlags, inSession, type Session } from "../session.ts";
@@ -39,9 +39,9 @@ interface Hosts {
 
 const PLACEHOLDER = "{n}";
 /** A member that accepts no connection for this long counts as stopped. */
-const STOPPED_MS = 2000;
+const PROBE_TIMEOUT_MS = 2000;
 /** A smaller cluster has no quorum during any restart. */
-const TOLERANT_SIZE_MIN = 3;
+const FAULT_TOLERANT_SIZE_MIN = 3;
 
 const HELP = `
 Use this command to scale down a cluster whose hosts are numbered from 0:
@@ -77,10 +77,10 @@ export function trimCommand(): Command {
     .requiredOption(
       "--peer-url <pattern>",
       `peer URL of the hosts, with ${PLACEHOLDER} in place of the host number`,
-      urlPattern,
+      parseUrlPattern,
     )
     .option("--check", "only check that the cluster would keep its quorum without these members", false)
-    .option("--rollout <from:to>", "with --check, also check a rolling restart if the two labels differ", rolloutOf)
+    .option("--rollout <from:to>", "with --check, also check a rolling restart if the two labels differ", parseRollout)
     .option(
       "--skip-without-secrets",
       "with --check, skip the check if a certificate file or the password is missing",
@@ -96,7 +96,7 @@ export function trimCommand(): Command {
       const restarts = flags.rollout?.from !== flags.rollout?.to;
       continueWhenOutputIsClosed();
       await inSession(flags, (session) =>
-        flags.check ? check(session, hosts, { restarts }) : retryTransient(session, () => trim(session, hosts)),
+        flags.check ? checkQuorum(session, hosts, { restarts }) : retryTransient(session, () => trim(session, hosts)),
       );
     });
 }
@@ -105,14 +105,22 @@ async function trim(session: Session, hosts: Hosts): Promise<void> {
   const { connection, flags, write, print } = session;
   const surplus = surplusMembers(await listMembers(session), hosts);
   if (surplus.length === 0) writeStderr("No member to remove\n");
-  const running = await answeringMembers(surplus, { ...session, flags: { ...flags, dialTimeout: STOPPED_MS } }, status);
+  const running = await answeringMembers(
+    surplus,
+    { ...session, flags: { ...flags, dialTimeout: PROBE_TIMEOUT_MS } },
+    requestStatus,
+  );
   if (running.length > 0)
     throw new RetryableFailure(`cannot remove members that are still running; stop ${formatNames(running)}`);
   for (const { ID } of surplus)
     print(memberRemovedRendering(ID, await connection.unary(Cluster.method.memberRemove, { ID }, write)));
 }
 
-async function check(session: Session, hosts: Hosts, { restarts }: { readonly restarts: boolean }): Promise<void> {
+async function checkQuorum(
+  session: Session,
+  hosts: Hosts,
+  { restarts }: { readonly restarts: boolean },
+): Promise<void> {
   const members = await listMembers(session).catch((error: unknown) => {
     if (!isTransient(error)) throw error;
     warnUnchecked(`no quorum is reachable: ${error.message}`);
@@ -122,7 +130,7 @@ async function check(session: Session, hosts: Hosts, { restarts }: { readonly re
   const surplus = surplusMembers(members, hosts).filter((member) => voters.includes(member));
   const remaining = voters.filter((voter) => !surplus.includes(voter));
   // The first restart is the worst case, because each later restart waits until the previous hosts are ready.
-  const restarting = restarts && members.length >= TOLERANT_SIZE_MIN ? highest(remaining, hosts) : [];
+  const restarting = restarts && members.length >= FAULT_TOLERANT_SIZE_MIN ? highestNumbered(remaining, hosts) : [];
   const stopping = [...surplus, ...restarting];
   if (stopping.length === 0) return void writeStdout("No voting member has to stop\n");
   const others = remaining.filter((voter) => !restarting.includes(voter));
@@ -132,7 +140,7 @@ async function check(session: Session, hosts: Hosts, { restarts }: { readonly re
   if (running.length >= quorum) return void writeStdout(`Safe: ${printable(outcome)}\n`);
   const failure = (advice: string) => new CommandFailure(`${outcome}; ${advice}`);
   if (others.length >= quorum)
-    throw failure(`start ${formatNames(others.filter((one) => !running.includes(one)))} first`);
+    throw failure(`start ${formatNames(others.filter((voter) => !running.includes(voter)))} first`);
   if (remaining.length < quorum) throw failure(`keep at least ${quorum} in this step`);
   throw failure(surplus.length > 0 ? "remove and restart in two steps" : "wait until the learners are promoted");
 }
@@ -151,10 +159,11 @@ function missingSecret({ cacert, cert, key, user, password }: TrimFlags): string
 }
 
 /** Returns the member with the highest host number, or an empty list if no member matches the pattern. */
-function highest(members: readonly Member[], { pattern }: Hosts): readonly Member[] {
-  const numberOf = ({ peerURLs }: Member): number => Math.max(...peerURLs.map((url) => numberIn(url, pattern) ?? -1));
-  const numbered = members.filter((member) => numberOf(member) >= 0);
-  return numbered.sort((a, b) => numberOf(a) - numberOf(b)).slice(-1);
+function highestNumbered(members: readonly Member[], { pattern }: Hosts): readonly Member[] {
+  const hostNumberOf = ({ peerURLs }: Member): number =>
+    Math.max(...peerURLs.map((url) => parseHostNumber(url, pattern) ?? -1));
+  const numbered = members.filter((member) => hostNumberOf(member) >= 0);
+  return numbered.sort((a, b) => hostNumberOf(a) - hostNumberOf(b)).slice(-1);
 }
 
 /** Lists the members. Succeeds only on a member that has caught up with a leader. */
@@ -163,7 +172,7 @@ function linearizableList(connection: Connection, read: Session["read"]): Promis
 }
 
 /** Requests the status. Succeeds on any running member, even without a leader. */
-function status(connection: Connection, read: Session["read"]): Promise<StatusResponse> {
+function requestStatus(connection: Connection, read: Session["read"]): Promise<StatusResponse> {
   return connection.unary(Maintenance.method.status, {}, read);
 }
 
@@ -177,9 +186,9 @@ async function listMembers({ connection, read }: Session): Promise<readonly Memb
  */
 function surplusMembers(members: readonly Member[], { pattern, count }: Hosts): readonly Member[] {
   const urls = members.flatMap(({ peerURLs }) => peerURLs);
-  if (urls.every((url) => numberIn(url, pattern) === undefined))
+  if (urls.every((url) => parseHostNumber(url, pattern) === undefined))
     throw new CommandFailure(`--peer-url ${pattern} matches no member; their peer URLs are ${urls.sort().join(", ")}`);
-  return members.filter(({ peerURLs }) => peerURLs.some((url) => (numberIn(url, pattern) ?? 0) >= count));
+  return members.filter(({ peerURLs }) => peerURLs.some((url) => (parseHostNumber(url, pattern) ?? 0) >= count));
 }
 
 /** Returns the members that respond to `call` at one of their client URLs with their own member ID. */
@@ -189,12 +198,14 @@ async function answeringMembers(
   call: (connection: Connection, read: Session["read"]) => Promise<MemberListResponse | StatusResponse>,
 ): Promise<readonly Member[]> {
   const urls = members.flatMap(({ clientURLs }) => clientURLs);
-  const answers = await askEach(urls, flags, (connection) => call(connection, read));
-  return members.filter(({ ID }) => answers.some((one) => "answer" in one && one.answer.header?.memberId === ID));
+  const answers = await callEachEndpoint(urls, flags, (connection) => call(connection, read));
+  return members.filter(({ ID }) =>
+    answers.some((result) => "answer" in result && result.answer.header?.memberId === ID),
+  );
 }
 
 /** Returns the host number in `url`, or undefined if `url` does not match `pattern`. */
-function numberIn(url: string, pattern: string): number | undefined {
+function parseHostNumber(url: string, pattern: string): number | undefined {
   const [before = "", after = ""] = pattern.split(PLACEHOLDER);
   const digits = url.slice(before.length, url.length - after.length);
   return /^(0|[1-9]\d*)$/.test(digits) && url === before + digits + after ? Number(digits) : undefined;
@@ -205,12 +216,12 @@ function formatNames(members: readonly Member[]): string {
   return names.sort().join(", ");
 }
 
-function urlPattern(text: string): string {
+function parseUrlPattern(text: string): string {
   if (/^https?:\/\//.test(text) && text.split(PLACEHOLDER).length === 2) return text;
   throw new InvalidArgumentError(`Allowed: a URL with one ${PLACEHOLDER}, such as https://db-{n}.example:2380.`);
 }
 
-function rolloutOf(text: string): Rollout {
+function parseRollout(text: string): Rollout {
   const [from, to, ...rest] = text.split(":");
   if (from !== undefined && to && rest.length === 0) return { from, to };
   throw new InvalidArgumentError("Allowed: two names with a colon between them, such as v1:v2.");

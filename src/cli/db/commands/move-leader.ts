@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { writeStdout } from "../../../platform/terminal/index.ts";
 import { Cluster, Maintenance, type StatusResponse } from "../../../protocol/etcd/proto/index.ts";
-import { askEach, type EndpointAnswer } from "../each-endpoint.ts";
+import { callEachEndpoint, type EndpointAnswer } from "../each-endpoint.ts";
 import { CommandFailure, DatabaseCommand, type Session } from "../session.ts";
 import { hexId } from "../values.ts";
 
@@ -15,24 +15,26 @@ export function moveLeaderCommand(): Command {
 
 async function moveLeader(session: Session, target: bigint): Promise<void> {
   const { flags, read, write } = session;
-  const statuses = await askEach(flags.endpoints, flags, (connection) =>
+  const statuses = await callEachEndpoint(flags.endpoints, flags, (connection) =>
     connection.unary(Maintenance.method.status, {}, read),
   );
-  const leader = statuses.find((one) => "answer" in one && one.answer.leader === one.answer.header?.memberId);
-  if (leader === undefined || !("answer" in leader)) throw await missingLeader(session, statuses);
-  const [moved] = await askEach([leader.endpoint], flags, (connection) =>
+  const leader = statuses.find(
+    (result) => "answer" in result && result.answer.leader === result.answer.header?.memberId,
+  );
+  if (leader === undefined || !("answer" in leader)) throw await missingLeaderError(session, statuses);
+  const [transfer] = await callEachEndpoint([leader.endpoint], flags, (connection) =>
     connection.unary(Maintenance.method.moveLeader, { targetID: target }, write),
   );
-  if (moved !== undefined && "error" in moved) throw moved.error;
+  if (transfer !== undefined && "error" in transfer) throw transfer.error;
   writeStdout(`Leadership transferred from ${leader.answer.leader.toString(16)} to ${target.toString(16)}\n`);
 }
 
 /** Builds the error for the case that no endpoint is the leader. The error includes the leader's URL, if known. */
-async function missingLeader(
+async function missingLeaderError(
   { connection, flags, read }: Session,
   statuses: readonly EndpointAnswer<StatusResponse>[],
 ): Promise<Error> {
-  const leaders = statuses.flatMap((one) => ("answer" in one ? [one.answer.leader] : []));
+  const leaders = statuses.flatMap((result) => ("answer" in result ? [result.answer.leader] : []));
   const [first] = statuses;
   if (leaders.length === 0 && first !== undefined && "error" in first) return first.error;
   const problem = `no leader endpoint given at [${flags.endpoints.join(" ")}]`;

@@ -11,7 +11,7 @@ import {
   Permission_Type,
 } from "../../../protocol/etcd/proto/index.ts";
 import { type SelectionFlags, selectionOf } from "../kv-requests.ts";
-import { doneRendering, rangeText, roleRendering, rolesRendering } from "../output/auth-renderings.ts";
+import { rangeText, roleRendering, rolesRendering, successRendering } from "../output/auth-renderings.ts";
 import { DatabaseCommand, type DatabaseFlags, inSession } from "../session.ts";
 
 const TYPES: Readonly<Record<string, Permission_Type>> = {
@@ -44,7 +44,7 @@ function addCommand(): Command {
     .argument("<role>", "name of the role")
     .sessionAction(async ({ connection, write, print }, name: string) => {
       const response = await connection.unary(Auth.method.roleAdd, { name }, write);
-      print(doneRendering(AuthRoleAddResponseSchema, response, `Role ${name} created`));
+      print(successRendering(AuthRoleAddResponseSchema, response, `Role ${name} created`));
     });
 }
 
@@ -54,7 +54,7 @@ function deleteCommand(): Command {
     .argument("<role>", "name of the role")
     .sessionAction(async ({ connection, write, print }, role: string) => {
       const response = await connection.unary(Auth.method.roleDelete, { role }, write);
-      print(doneRendering(AuthRoleDeleteResponseSchema, response, `Role ${role} deleted`));
+      print(successRendering(AuthRoleDeleteResponseSchema, response, `Role ${role} deleted`));
     });
 }
 
@@ -89,7 +89,7 @@ function grantCommand(): Command {
         const perm = { permType, ...permissionRange(key, end, flags) };
         await inSession(flags, async ({ connection, write, print }) => {
           const response = await connection.unary(Auth.method.roleGrantPermission, { name, perm }, write);
-          print(doneRendering(AuthRoleGrantPermissionResponseSchema, response, `Role ${name} updated`));
+          print(successRendering(AuthRoleGrantPermissionResponseSchema, response, `Role ${name} updated`));
         });
       },
     );
@@ -104,11 +104,11 @@ function revokeCommand(): Command {
     .argument("[range_end]", "end of the range, exclusive")
     .action(async (role: string, key: string, end: string | undefined, flags: RangeFlags) => {
       const range = permissionRange(key, end, flags);
-      const what = `${range.rangeEnd.length === 0 ? "key" : "range"} ${rangeText(range)}`;
+      const keysText = `${range.rangeEnd.length === 0 ? "key" : "range"} ${rangeText(range)}`;
       await inSession(flags, async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.roleRevokePermission, { role, ...range }, write);
-        const text = `Permission of ${what} is revoked from role ${role}`;
-        print(doneRendering(AuthRoleRevokePermissionResponseSchema, response, text));
+        const text = `Permission of ${keysText} is revoked from role ${role}`;
+        print(successRendering(AuthRoleRevokePermissionResponseSchema, response, text));
       });
     });
 }

@@ -21,7 +21,7 @@ import { ConfigError, integer } from "../../flags.ts";
 import { manualPage, programName } from "../../package.ts";
 import { restoreAdvice } from "../../server/start-advice.ts";
 import { connectTo } from "../connect.ts";
-import { findCurrentEndpoint } from "../each-endpoint.ts";
+import { findUpToDateEndpoint } from "../each-endpoint.ts";
 import { TransferDisplay } from "../output/transfer-display.ts";
 import {
   CommandFailure,
@@ -33,7 +33,7 @@ import {
   TERMINATING_SIGNALS,
   untilInterrupted,
 } from "../session.ts";
-import { type SaveTarget, saveInSeries, seriesIn } from "../snapshot-series.ts";
+import { listSnapshots, type SaveTarget, saveInSeries } from "../snapshot-series.ts";
 
 const INTERRUPTED = "interrupted; no snapshot is saved";
 
@@ -83,17 +83,17 @@ function saveCommand(): Command {
       if (flags.walDir !== undefined && flags.dataDir === undefined)
         throw new ConfigError("snapshot save: --wal-dir needs --data-dir");
       continueWhenOutputIsClosed();
-      const saveBy = (write: (target: SaveTarget) => Promise<void>): Promise<void> =>
+      const saveWithRetention = (write: (target: SaveTarget) => Promise<void>): Promise<void> =>
         keep === undefined ? write({ path: file }) : saveInSeries(file, { keep, makeRoom, save: write });
       if (flags.dataDir !== undefined && !(await hasRunningMember(flags.dataDir)))
-        return saveBy((target) => saveOffline(target, flags)).catch(reportFailure);
+        return saveWithRetention((target) => saveOffline(target, flags)).catch(reportFailure);
       await inSession(flags, async (session) => {
         const { endpoints } = session.flags;
-        if (endpoints.length === 1) return saveBy((target) => save(session, target));
-        const endpoint = await findCurrentEndpoint(session);
+        if (endpoints.length === 1) return saveWithRetention((target) => save(session, target));
+        const endpoint = await findUpToDateEndpoint(session);
         writeStderr(`keelson: saving the snapshot from ${printable(endpoint)}\n`);
         const connection = connectTo([endpoint], session.flags);
-        await saveBy((target) => save({ ...session, connection }, target)).finally(() => connection.close());
+        await saveWithRetention((target) => save({ ...session, connection }, target)).finally(() => connection.close());
       });
     });
 }
@@ -279,7 +279,7 @@ async function restore(
 /** Resolves the source of a restore: a file, the newest snapshot in a directory, or a member's data directory. */
 function chooseSnapshot(path: string): string {
   if (!isDirectory(path)) return path;
-  const [newest] = seriesIn(path);
+  const [newest] = listSnapshots(path);
   if (newest === undefined) {
     if (holdsMember(path)) return path;
     throw new ConfigError(

@@ -60,7 +60,7 @@ async function readTransaction({
   const lines = textLines(process.stdin, { requiresEnd: true });
   for await (const line of lines) {
     const before = reader.partsRead;
-    if (reader.take(line)) {
+    if (reader.addLine(line)) {
       if (process.stdin.isTTY !== true) await readRest(lines, reader);
       break;
     }
@@ -76,7 +76,7 @@ async function readRest(lines: AsyncIterable<string>, reader: TxnReader): Promis
     process.stdin.pause().push(null);
   }, END_OF_INPUT_TIMEOUT_MS);
   try {
-    for await (const line of lines) reader.take(line);
+    for await (const line of lines) reader.addLine(line);
   } finally {
     clearTimeout(timer);
   }

@@ -10,8 +10,8 @@ import {
   AuthUserGrantRoleResponseSchema,
   AuthUserRevokeRoleResponseSchema,
 } from "../../../protocol/etcd/proto/index.ts";
-import { doneRendering, roleRendering, userRendering, usersRendering } from "../output/auth-renderings.ts";
-import { newPassword, splitCredentials } from "../passwords.ts";
+import { roleRendering, successRendering, userRendering, usersRendering } from "../output/auth-renderings.ts";
+import { readNewPassword, splitCredentials } from "../passwords.ts";
 import { DatabaseCommand, type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
 
 interface PasswordFlags extends DatabaseFlags {
@@ -43,22 +43,22 @@ function addCommand(): Command {
       negate: false,
     },
   );
-  return withDatabaseFlags(new Command("add").addOption(noPassword).addOption(interactive()))
+  return withDatabaseFlags(new Command("add").addOption(noPassword).addOption(interactiveOption()))
     .summary("add a user")
     .description("Adds a user, and prompts for the password if you do not provide one.")
     .argument("<name>", "name, or name:password")
     .option("--new-user-password <password>", "password of the new user")
     .action(async (text: string, flags: AddFlags) => {
       const { user, password } = splitCredentials(text);
-      const given = flags.noPassword === true ? "" : (flags.newUserPassword ?? password);
+      const givenPassword = flags.noPassword === true ? "" : (flags.newUserPassword ?? password);
       const request = {
         name: user,
-        password: given ?? (await newPassword(user, { isInteractive: flags.interactive })),
+        password: givenPassword ?? (await readNewPassword(user, { isInteractive: flags.interactive })),
         options: { noPassword: flags.noPassword === true },
       };
       await inSession(flags, async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.userAdd, request, write);
-        print(doneRendering(AuthUserAddResponseSchema, response, `User ${user} created`));
+        print(successRendering(AuthUserAddResponseSchema, response, `User ${user} created`));
       });
     });
 }
@@ -69,7 +69,7 @@ function deleteCommand(): Command {
     .argument("<name>", "name of the user")
     .sessionAction(async ({ connection, write, print }, name: string) => {
       const response = await connection.unary(Auth.method.userDelete, { name }, write);
-      print(doneRendering(AuthUserDeleteResponseSchema, response, `User ${name} deleted`));
+      print(successRendering(AuthUserDeleteResponseSchema, response, `User ${name} deleted`));
     });
 }
 
@@ -98,15 +98,15 @@ function listCommand(): Command {
 }
 
 function passwordCommand(): Command {
-  return withDatabaseFlags(new Command("passwd").addOption(interactive()))
+  return withDatabaseFlags(new Command("passwd").addOption(interactiveOption()))
     .summary("change the password of a user")
     .description("Changes a user's password. All of the user's clients must then authenticate again.")
     .argument("<name>", "name of the user")
     .action(async (name: string, flags: PasswordFlags) => {
-      const password = await newPassword(name, { isInteractive: flags.interactive });
+      const password = await readNewPassword(name, { isInteractive: flags.interactive });
       await inSession(flags, async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.userChangePassword, { name, password }, write);
-        print(doneRendering(AuthUserChangePasswordResponseSchema, response, "Password updated"));
+        print(successRendering(AuthUserChangePasswordResponseSchema, response, "Password updated"));
       });
     });
 }
@@ -118,7 +118,7 @@ function grantCommand(): Command {
     .argument("<role>", "name of the role")
     .sessionAction(async ({ connection, write, print }, user: string, role: string) => {
       const response = await connection.unary(Auth.method.userGrantRole, { user, role }, write);
-      print(doneRendering(AuthUserGrantRoleResponseSchema, response, `Role ${role} is granted to user ${user}`));
+      print(successRendering(AuthUserGrantRoleResponseSchema, response, `Role ${role} is granted to user ${user}`));
     });
 }
 
@@ -129,11 +129,11 @@ function revokeCommand(): Command {
     .argument("<role>", "name of the role")
     .sessionAction(async ({ connection, write, print }, name: string, role: string) => {
       const response = await connection.unary(Auth.method.userRevokeRole, { name, role }, write);
-      print(doneRendering(AuthUserRevokeRoleResponseSchema, response, `Role ${role} is revoked from user ${name}`));
+      print(successRendering(AuthUserRevokeRoleResponseSchema, response, `Role ${role} is revoked from user ${name}`));
     });
 }
 
-function interactive(): Option {
+function interactiveOption(): Option {
   return new Option(
     "--interactive <boolean>",
     "if false, read the password from standard input without prompting, even on a terminal",

@@ -109,7 +109,8 @@ async function watchRange(
       if (message.created) continue;
       if (message.events.length === 0) writeStdout(`progress notify: ${message.header?.revision ?? 0n}\n`);
       else print(watchRendering(message));
-      for (const event of program.length === 0 ? [] : message.events) await runFor(program, event, { message, signal });
+      for (const event of program.length === 0 ? [] : message.events)
+        await runProgramForEvent(program, event, { message, signal });
     }
   } catch (error) {
     if (!(error instanceof CompactedError) || error instanceof RestoredError) throw error;
@@ -125,7 +126,7 @@ function printNotice(line: string): void {
   writeStderr(`watch: ${printable(line)}\n`);
 }
 
-async function runFor(
+async function runProgramForEvent(
   program: readonly string[],
   { type, kv }: Event,
   { message, signal }: { readonly message: WatchResponse; readonly signal: AbortSignal },

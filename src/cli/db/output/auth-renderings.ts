@@ -22,7 +22,7 @@ import { jsonOf } from "./go-json.ts";
 import { type Field, headerFields, type Rendering } from "./rendering.ts";
 
 /** A response that only confirms success. */
-export function doneRendering<Schema extends DescMessage>(
+export function successRendering<Schema extends DescMessage>(
   schema: Schema,
   response: MessageShape<Schema> & { readonly header?: ResponseHeader | undefined },
   text: string,
@@ -36,7 +36,7 @@ export function doneRendering<Schema extends DescMessage>(
 
 export function authStatusRendering(response: AuthStatusResponse): Rendering {
   return {
-    ...doneRendering(AuthStatusResponseSchema, response, ""),
+    ...successRendering(AuthStatusResponseSchema, response, ""),
     simple: () => `Authentication Status: ${response.enabled}\nAuthRevision: ${response.authRevision}\n`,
   };
 }
@@ -45,7 +45,7 @@ export function userRendering(user: string, response: AuthUserGetResponse): Rend
   return {
     simple: () => `User: ${printable(user)}\nRoles:${response.roles.map((role) => ` ${printable(role)}`).join("")}\n`,
     json: () => jsonOf(AuthUserGetResponseSchema, response),
-    fields: () => listed(response.header, "Roles", response.roles),
+    fields: () => listFields(response.header, "Roles", response.roles),
   };
 }
 
@@ -53,7 +53,7 @@ export function usersRendering(response: AuthUserListResponse): Rendering {
   return {
     simple: () => response.users.map((user) => `${printable(user)}\n`).join(""),
     json: () => jsonOf(AuthUserListResponseSchema, response),
-    fields: () => listed(response.header, "Users", response.users),
+    fields: () => listFields(response.header, "Users", response.users),
   };
 }
 
@@ -61,7 +61,7 @@ export function rolesRendering(response: AuthRoleListResponse): Rendering {
   return {
     simple: () => response.roles.map((role) => `${printable(role)}\n`).join(""),
     json: () => jsonOf(AuthRoleListResponseSchema, response),
-    fields: () => listed(response.header, "Roles", response.roles),
+    fields: () => listFields(response.header, "Roles", response.roles),
   };
 }
 
@@ -74,13 +74,14 @@ const TYPE_FIELDS: ReadonlyMap<Permission_Type, string> = new Map([
 ]);
 
 export function roleRendering(role: string, response: AuthRoleGetResponse): Rendering {
-  const linesFor = (without: Permission_Type): string =>
+  const permissionLinesExcept = (excludedType: Permission_Type): string =>
     response.perm
-      .filter(({ permType }) => permType !== without)
+      .filter(({ permType }) => permType !== excludedType)
       .map((permission) => `\t${permittedKeys(permission)}\n`)
       .join("");
   return {
-    simple: () => `Role ${printable(role)}\nKV Read:\n${linesFor(WRITE)}KV Write:\n${linesFor(READ)}`,
+    simple: () =>
+      `Role ${printable(role)}\nKV Read:\n${permissionLinesExcept(WRITE)}KV Write:\n${permissionLinesExcept(READ)}`,
     json: () => jsonOf(AuthRoleGetResponseSchema, response),
     fields: () => ({
       list: [
@@ -107,7 +108,7 @@ function permittedKeys({ key, rangeEnd }: Permission): string {
   return `${rangeText({ key, rangeEnd })}${isPrefix ? ` (prefix ${Buffer.from(key).toString()})` : ""}`;
 }
 
-function listed(header: ResponseHeader | undefined, name: string, values: readonly string[]) {
+function listFields(header: ResponseHeader | undefined, name: string, values: readonly string[]) {
   return { list: [...headerFields(header), [name, { bare: values.map(quoted).join(" ") }] as const] };
 }
 

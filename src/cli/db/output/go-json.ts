@@ -44,7 +44,7 @@ export function jsonOf(schema: DescMessage, message: object | undefined): { [nam
       const chosen = values[member.localName] as { readonly case?: string; readonly value?: unknown } | undefined;
       const field = member.fields.find((one) => one.localName === chosen?.case);
       if (field !== undefined)
-        json[pascal(member.name)] = { [pascal(field.name)]: fieldJson(field, chosen?.value) ?? {} };
+        json[toPascalCase(member.name)] = { [toPascalCase(field.name)]: fieldJson(field, chosen?.value) ?? {} };
     } else {
       const value = fieldJson(member, values[member.localName]);
       if (value !== undefined) json[member.name] = value;
@@ -96,7 +96,7 @@ function writeString(text: string): string {
   return JSON.stringify(text).replaceAll(/\\.|[<>&\u2028\u2029]/g, (token) => GO_ESCAPES[token] ?? token);
 }
 
-function pascal(name: string): string {
+function toPascalCase(name: string): string {
   return name
     .split("_")
     .map((word) => `${word.slice(0, 1).toUpperCase()}${word.slice(1)}`)

@@ -20,7 +20,7 @@ import {
 } from "../../../protocol/etcd/proto/index.ts";
 import { hexText } from "../quoted-text.ts";
 import { jsonOf } from "./go-json.ts";
-import { cell, type Field, headerFields, type Rendering, type Rows } from "./rendering.ts";
+import { type Field, formatCell, headerFields, type Rendering, type Rows } from "./rendering.ts";
 
 // Responses come from the client's own decoder, where a count is a number, or from protobuf, where it is a bigint.
 type PutAnswer = PutResult | PutResponse;
@@ -35,8 +35,8 @@ export interface RangeOutputOptions {
   readonly countOnly?: boolean;
 }
 
-const KV_HEAD = ["KEY", "VALUE", "CREATE REVISION", "MOD REVISION", "VERSION", "LEASE"];
-const KV_NUMBERS = [2, 3, 4];
+const KV_HEADINGS = ["KEY", "VALUE", "CREATE REVISION", "MOD REVISION", "VERSION", "LEASE"];
+const KV_NUMERIC_COLUMNS = [2, 3, 4];
 
 export function putRendering(response: PutAnswer): Rendering {
   return {
@@ -88,12 +88,12 @@ export function watchRendering(response: WatchResponse): Rendering {
     }),
     fields: () => ({ list: [...headerFields(response.header), ...response.events.flatMap(eventFields)] }),
     rows: (hex) => ({
-      head: ["EVENT", ...KV_HEAD],
+      head: ["EVENT", ...KV_HEADINGS],
       rows: response.events.map((event) => [
         eventType(event),
         ...(event.kv === undefined ? [] : keyValueRow(event.kv, hex)),
       ]),
-      numbers: KV_NUMBERS.map((column) => column + 1),
+      numbers: KV_NUMERIC_COLUMNS.map((column) => column + 1),
     }),
   };
 }
@@ -111,7 +111,7 @@ function simpleDelete({ deleted, prevKvs }: DeleteAnswer, hex: boolean): string 
 }
 
 function simpleTxn({ succeeded, responses }: TxnResponse, hex: boolean): string {
-  return `${succeeded ? "SUCCESS" : "FAILURE"}\n${responses.map((one) => `\n${simpleOperation(one, hex)}`).join("")}`;
+  return `${succeeded ? "SUCCESS" : "FAILURE"}\n${responses.map((operation) => `\n${simpleOperation(operation, hex)}`).join("")}`;
 }
 
 function simpleOperation({ response }: ResponseOp, hex: boolean): string {
@@ -199,12 +199,17 @@ function keyValueFields(kv: KeyValueAnswer, prefix = ""): readonly Field[] {
 }
 
 function keyValueRows(kvs: readonly KeyValueAnswer[], hex: boolean): Rows {
-  return { head: KV_HEAD, rows: kvs.map((kv) => keyValueRow(kv, hex)), numbers: KV_NUMBERS };
+  return { head: KV_HEADINGS, rows: kvs.map((kv) => keyValueRow(kv, hex)), numbers: KV_NUMERIC_COLUMNS };
 }
 
 function keyValueRow(kv: KeyValueAnswer, hex: boolean): readonly string[] {
   const revisions = [kv.createRevision, kv.modRevision, kv.version].map(String);
-  return [cell(kv.key, hex), cell(kv.value, hex), ...revisions, kv.lease === 0n ? "" : kv.lease.toString(16)];
+  return [
+    formatCell(kv.key, hex),
+    formatCell(kv.value, hex),
+    ...revisions,
+    kv.lease === 0n ? "" : kv.lease.toString(16),
+  ];
 }
 
 function eventType({ type }: Event): string {

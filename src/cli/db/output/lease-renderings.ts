@@ -11,7 +11,7 @@ import {
 } from "../../../protocol/etcd/proto/index.ts";
 import { hexText } from "../quoted-text.ts";
 import { type GoJson, jsonOf } from "./go-json.ts";
-import { cell, headerFields, type Rendering } from "./rendering.ts";
+import { formatCell, headerFields, type Rendering } from "./rendering.ts";
 
 export function grantRendering(response: LeaseGrantResponse): Rendering {
   const { header, ID, TTL, error } = response;
@@ -57,7 +57,7 @@ export function timeToLiveRendering(
           leaseText(ID),
           TTL === -1n ? "expired" : String(TTL),
           String(grantedTTL),
-          ...(keys ? [response.keys.map((key) => cell(key, hex)).join("\n")] : []),
+          ...(keys ? [response.keys.map((key) => formatCell(key, hex)).join("\n")] : []),
         ],
       ],
       numbers: [1, 2],

@@ -35,28 +35,28 @@ export function membersRendering(response: MemberListResponse): Rendering {
 export function memberAddedRendering(name: string, response: MemberAddResponse): Rendering {
   return {
     simple: () => `${changeLine("added to", response.member?.ID ?? 0n, response)}\n${startEnvironment(name, response)}`,
-    ...changeForms(response, () => jsonOf(MemberAddResponseSchema, response)),
+    ...structuredRenderings(response, () => jsonOf(MemberAddResponseSchema, response)),
   };
 }
 
 export function memberRemovedRendering(id: bigint, response: MemberRemoveResponse): Rendering {
   return {
     simple: () => changeLine("removed from", id, response),
-    ...changeForms(response, () => jsonOf(MemberRemoveResponseSchema, response)),
+    ...structuredRenderings(response, () => jsonOf(MemberRemoveResponseSchema, response)),
   };
 }
 
 export function memberUpdatedRendering(id: bigint, response: MemberUpdateResponse): Rendering {
   return {
     simple: () => changeLine("updated in", id, response),
-    ...changeForms(response, () => jsonOf(MemberUpdateResponseSchema, response)),
+    ...structuredRenderings(response, () => jsonOf(MemberUpdateResponseSchema, response)),
   };
 }
 
 export function memberPromotedRendering(id: bigint, response: MemberPromoteResponse): Rendering {
   return {
     simple: () => changeLine("promoted in", id, response),
-    ...changeForms(response, () => jsonOf(MemberPromoteResponseSchema, response)),
+    ...structuredRenderings(response, () => jsonOf(MemberPromoteResponseSchema, response)),
   };
 }
 
@@ -85,19 +85,21 @@ interface MembershipAnswer {
   readonly members: readonly Member[];
 }
 
-function changeForms(response: MembershipAnswer, json: () => GoJson): Omit<Rendering, "simple"> {
+function structuredRenderings(response: MembershipAnswer, json: () => GoJson): Omit<Rendering, "simple"> {
   return { json, fields: () => memberFieldLists(response), rows: () => memberRows(response.members) };
 }
 
-function changeLine(done: string, id: bigint, { header }: MembershipAnswer): string {
+function changeLine(action: string, id: bigint, { header }: MembershipAnswer): string {
   const padded = (number: bigint): string => number.toString(16).padStart(16, " ");
-  return `Member ${padded(id)} ${done} cluster ${padded(header?.clusterId ?? 0n)}\n`;
+  return `Member ${padded(id)} ${action} cluster ${padded(header?.clusterId ?? 0n)}\n`;
 }
 
 /** The value of --initial-cluster for the member that was added under this name. */
 export function initialClusterOf(name: string, { member, members }: MemberAddResponse): string {
   return members
-    .flatMap(({ ID, name: theirs, peerURLs }) => peerURLs.map((url) => `${ID === member?.ID ? name : theirs}=${url}`))
+    .flatMap(({ ID, name: memberName, peerURLs }) =>
+      peerURLs.map((url) => `${ID === member?.ID ? name : memberName}=${url}`),
+    )
     .join(",");
 }
 

@@ -69,7 +69,7 @@ export function headerFields(header: Header | ResponseHeader | undefined): reado
 }
 
 /** Renders bytes for a table cell. Control characters are escaped, because they would break the table. */
-export function cell(bytes: Uint8Array, hex: boolean): string {
+export function formatCell(bytes: Uint8Array, hex: boolean): string {
   const quoted = quote(bytes);
   if (hex) return Buffer.from(bytes).toString("hex");
   return quoted.includes("\\") ? quoted : quoted.slice(1, -1);

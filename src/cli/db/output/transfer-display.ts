@@ -23,7 +23,7 @@ export class TransferDisplay {
   readonly #now: () => number;
   #startMs: number;
   #phase: string | undefined;
-  #drawnMs = Number.NEGATIVE_INFINITY;
+  #lastRenderMs = Number.NEGATIVE_INFINITY;
 
   constructor(stream: DisplayStream, now: () => number = () => performance.now()) {
     this.#stream = stream;
@@ -37,20 +37,20 @@ export class TransferDisplay {
       this.#phase = phase;
       this.#startMs = nowMs;
     }
-    if (this.#stream.isTTY !== true || nowMs - this.#drawnMs < REDRAW_MS) return;
-    this.#drawnMs = nowMs;
-    const share = totalBytes === 0 ? 1 : doneBytes / totalBytes;
-    const filled = Math.round(share * BAR_WIDTH);
+    if (this.#stream.isTTY !== true || nowMs - this.#lastRenderMs < REDRAW_MS) return;
+    this.#lastRenderMs = nowMs;
+    const fraction = totalBytes === 0 ? 1 : doneBytes / totalBytes;
+    const filled = Math.round(fraction * BAR_WIDTH);
     const bar = `${"#".repeat(filled)}${"-".repeat(BAR_WIDTH - filled)}`;
     const rate = doneBytes / Math.max(0.001, (nowMs - this.#startMs) / 1000);
     const label = phase === undefined ? "" : `${phase} `;
     this.#stream.write(
-      `${CLEAR_LINE}${label}[${bar}] ${Math.floor(share * 100)}%  ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}  ${formatBytes(Math.round(rate))}/s`,
+      `${CLEAR_LINE}${label}[${bar}] ${Math.floor(fraction * 100)}%  ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}  ${formatBytes(Math.round(rate))}/s`,
     );
   }
 
   close(): void {
-    if (this.#stream.isTTY === true && this.#drawnMs !== Number.NEGATIVE_INFINITY) this.#stream.write(CLEAR_LINE);
-    this.#drawnMs = Number.NEGATIVE_INFINITY;
+    if (this.#stream.isTTY === true && this.#lastRenderMs !== Number.NEGATIVE_INFINITY) this.#stream.write(CLEAR_LINE);
+    this.#lastRenderMs = Number.NEGATIVE_INFINITY;
   }
 }

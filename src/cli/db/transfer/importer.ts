@@ -3,7 +3,7 @@ import { assert } from "../../../base/index.ts";
 import { type Connection, compare, IndeterminateError, op, type TxnResult } from "../../../client/index.ts";
 import { errorNameOf, Txn } from "../../../client/internal/index.ts";
 import { requestBytesOf, sendInBatches } from "./batches.ts";
-import { describeEntry, type Entry, keyCount } from "./key-file.ts";
+import { describeEntry, type Entry, formatKeyCount } from "./key-file.ts";
 
 /** Numbers of keys. Each key of the input is in exactly one category. */
 type ImportCounts = Record<"created" | "updated" | "unchanged" | "leasedInInput" | "leasedInTarget", number> & {
@@ -72,14 +72,14 @@ export class Importer {
   progress(): string {
     const { unchanged, existing, leasedInInput, leasedInTarget } = this.#skipped;
     const compared = this.changes.size + unchanged + existing + leasedInInput + leasedInTarget;
-    if (compared < this.#entries.length) return `Compared ${compared} of ${keyCount(this.#entries.length)}`;
-    return `Wrote ${this.#written} of ${keyCount(this.changes.size)}`;
+    if (compared < this.#entries.length) return `Compared ${compared} of ${formatKeyCount(this.#entries.length)}`;
+    return `Wrote ${this.#written} of ${formatKeyCount(this.changes.size)}`;
   }
 
   /** Describes what was written before `error` stopped the import, and which request failed. */
   describeFailure(error: unknown): string {
     const last = this.#lastWritten === undefined ? "" : `, up to ${describeEntry(this.#lastWritten)}`;
-    const written = `The import stopped with ${keyCount(this.#written)} written${last}.`;
+    const written = `The import stopped with ${formatKeyCount(this.#written)} written${last}.`;
     if (this.#request === undefined) return written;
     const { batch, isWrite } = this.#request;
     if (!isWrite) return `${written} It was checking ${describeBatch(batch)}.`;

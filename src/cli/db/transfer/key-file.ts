@@ -43,7 +43,7 @@ export function formatRecord({ key, value }: Pick<KeyValue, "key" | "value">): s
 /** Parses and validates a whole input. Throws InputError with the line of the first error. */
 export function parseKeyFile(text: string): readonly Entry[] {
   const entries = new Map<string, Entry>();
-  for (const entry of entriesIn(text)) {
+  for (const entry of parseEntries(text)) {
     const { key, line } = entry;
     const mapKey = key.toString("latin1");
     const first = entries.get(mapKey);
@@ -62,7 +62,7 @@ export function describeEntry({ key, line }: Entry): string {
 }
 
 /** Returns "1 key" or "2 keys". */
-export function keyCount(count: number): string {
+export function formatKeyCount(count: number): string {
   return count === 1 ? "1 key" : `${count} keys`;
 }
 
@@ -72,10 +72,10 @@ function formatField(name: string, bytes: Uint8Array): string {
   return `"${name}":${printable(JSON.stringify(buffer.toString()))}`;
 }
 
-function* entriesIn(text: string): Generator<Entry> {
+function* parseEntries(text: string): Generator<Entry> {
   try {
     for (const { json, line } of splitJsonRecords(text)) {
-      const object = atLine(line, () => objectOf(JSON.parse(json)));
+      const object = atLine(line, () => requireObject(JSON.parse(json)));
       if ("header" in object || "kvs" in object) yield* responseEntries(object, json, line);
       else if ("flags" in object) yield atLine(line, () => consulEntry(object, json, line), CONSUL_ERROR_PREFIX);
       else yield atLine(line, () => recordEntry(object, json, line));
@@ -164,7 +164,7 @@ function kvsOf(response: JsonObject): readonly JsonObject[] {
   if (more) throw new InputError('the output is incomplete ("more" is true); run etcdctl get without --limit');
   if (count && !("kvs" in response))
     throw new InputError("the output has a count but no keys; run etcdctl get without --count-only");
-  return kvs.map(objectOf);
+  return kvs.map(requireObject);
 }
 
 function kvEntry(kv: JsonObject, line: number, { mayBeKeyOnly }: { readonly mayBeKeyOnly: boolean }): Entry {
@@ -174,7 +174,7 @@ function kvEntry(kv: JsonObject, line: number, { mayBeKeyOnly }: { readonly mayB
   return { key, value, hasLease: hasLease(kv), mayBeKeyOnly, line };
 }
 
-function objectOf(value: unknown): JsonObject {
+function requireObject(value: unknown): JsonObject {
   if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as JsonObject;
   throw new InputError('expected an object with the fields "key" and "value"');
 }

@@ -57,7 +57,11 @@ export function checkCommand(): Command {
         MODEL_NAMES,
       ),
     )
-    .option("--initial <value>", "initial value of registers and keys (default: none, or 0 if reads return it)", value)
+    .option(
+      "--initial <value>",
+      "initial value of registers and keys (default: none, or 0 if reads return it)",
+      parseInitialValue,
+    )
     .addOption(
       new Option(
         "--failed-cas <reading>",
@@ -65,14 +69,14 @@ export function checkCommand(): Command {
           "Jepsen logs, otherwise no-effect)",
       ).choices(FAILED_CAS),
     )
-    .option("--time-limit <seconds>", "time limit per file", seconds, 300)
+    .option("--time-limit <seconds>", "time limit per file", parseSeconds, 300)
     .option(
       "--memory-limit <MiB>",
       "memory limit for each independently checked part of a history",
       integer({ from: 1, to: 16_384 }),
       DEFAULT_BYTES_MAX / MIB,
     )
-    .option("--step-limit <steps>", "limit on model steps per file (default: none)", steps)
+    .option("--step-limit <steps>", "limit on model steps per file (default: none)", parseSteps)
     .option("--order", "print a valid operation order for each linearizable history")
     .option("--html <file>", "write the first violation and its viewer as one HTML file")
     .option("--json", "print one JSON object for each file instead of text")
@@ -98,23 +102,23 @@ Examples:
 async function checkFiles(files: readonly string[], options: CheckOptions): Promise<void> {
   if (files.filter((file) => file === "-").length > 1)
     throw new ConfigError("standard input (-) can be given only once");
-  let shown: { readonly name: string; readonly picture: ViolationPicture } | undefined;
+  let firstViolation: { readonly name: string; readonly picture: ViolationPicture } | undefined;
   continueWhenOutputIsClosed();
   const statuses: number[] = [];
   for (const file of files) {
     const result = await checkFile(file, options);
-    report(file, result, options);
+    printResult(file, result, options);
     if (result.verdict === "not-linearizable" && result.violations[0] !== undefined) {
       const name = file === "-" ? "standard input" : path.basename(file);
-      shown ??= { name, picture: pictureOf(result.violations[0], result) };
+      firstViolation ??= { name, picture: pictureOf(result.violations[0], result) };
     }
     statuses.push(STATUS[result.verdict]);
   }
-  if (options.html !== undefined && shown === undefined) {
+  if (options.html !== undefined && firstViolation === undefined) {
     writeStderr(`keelson: no violation to show, ${options.html} is not written\n`);
-  } else if (options.html !== undefined && shown !== undefined) {
-    const content = Buffer.from(JSON.stringify(shown.picture));
-    await writePage({ name: shown.name, kind: "violation", content, file: options.html, flag: "--html" });
+  } else if (options.html !== undefined && firstViolation !== undefined) {
+    const content = Buffer.from(JSON.stringify(firstViolation.picture));
+    await writePage({ name: firstViolation.name, kind: "violation", content, file: options.html, flag: "--html" });
   }
   process.exitCode = WORST_FIRST.find((status) => statuses.includes(status)) ?? 0;
 }
@@ -127,26 +131,26 @@ async function checkFile(file: string, options: CheckOptions): Promise<RecordedC
     if (error instanceof InputError) return { verdict: "malformed", line: 0, reason: error.message };
     throw error;
   }
-  const read = readHistory(text);
-  if (read.kind === "malformed") return { verdict: "malformed", line: read.line, reason: read.reason };
-  const watch = new Stopwatch(file, options.timeLimit);
-  const result = checkRecorded(read.history, {
+  const parsed = readHistory(text);
+  if (parsed.kind === "malformed") return { verdict: "malformed", line: parsed.line, reason: parsed.reason };
+  const timeLimiter = new TimeLimiter(file, options.timeLimit);
+  const result = checkRecorded(parsed.history, {
     model: options.model,
     failedCas: options.failedCas,
     ...(options.initial === undefined ? {} : { initial: options.initial.value }),
     stepsMax: options.stepLimit ?? Number.MAX_SAFE_INTEGER,
     bytesMax: options.memoryLimit * MIB,
-    shouldStop: (stepsSoFar) => watch.isOver(stepsSoFar),
+    shouldStop: (stepsSoFar) => timeLimiter.isExpired(stepsSoFar),
     withOrders: options.order === true,
   });
-  watch.end();
+  timeLimiter.end();
   return result;
 }
 
 /** Stops a check that takes too long, and shows its progress on a terminal. */
-class Stopwatch {
+class TimeLimiter {
   readonly #file: string;
-  readonly #began = performance.now();
+  readonly #startMs = performance.now();
   readonly #limitMs: number;
   readonly #status = new StatusLines(process.stderr);
   #nextReport = 1000;
@@ -156,8 +160,8 @@ class Stopwatch {
     this.#limitMs = limitSeconds * 1000;
   }
 
-  isOver(stepsSoFar: number): boolean {
-    const elapsed = performance.now() - this.#began;
+  isExpired(stepsSoFar: number): boolean {
+    const elapsed = performance.now() - this.#startMs;
     if (process.stderr.isTTY && elapsed > this.#nextReport) {
       this.#nextReport = elapsed + 500;
       const millions = (stepsSoFar / 1e6).toFixed(1);
@@ -171,12 +175,12 @@ class Stopwatch {
   }
 }
 
-function report(file: string, result: RecordedCheckResult, options: CheckOptions): void {
-  const tell = (line: number, text: string): void => {
+function printResult(file: string, result: RecordedCheckResult, options: CheckOptions): void {
+  const printDiagnostic = (line: number, text: string): void => {
     writeStderr(`keelson: ${printable(`${file}${line === 0 ? "" : `:${line}`}: ${text}`)}\n`);
   };
-  if (result.verdict === "malformed") tell(result.line, result.reason);
-  else for (const { line, reason } of result.warnings ?? []) tell(line, `warning: ${reason}`);
+  if (result.verdict === "malformed") printDiagnostic(result.line, result.reason);
+  else for (const { line, reason } of result.warnings ?? []) printDiagnostic(line, `warning: ${reason}`);
   if (options.json === true) writeStdout(`${JSON.stringify({ file, ...resultJson(result) })}\n`);
   else writeStdout(formatResult(file, result));
 }
@@ -184,9 +188,9 @@ function report(file: string, result: RecordedCheckResult, options: CheckOptions
 function formatResult(file: string, result: RecordedCheckResult): string {
   // Line 0 means that there was no history to check: a missing file, corrupt gzip data, or an application trace.
   if (result.verdict === "malformed") return `${file}: ${result.line === 0 ? "not checked" : "malformed"}\n`;
-  const { model, operations, parts, steps: taken, initial } = result;
-  const beginning = initial === null || model === "mutex" ? "" : `, beginning with ${JSON.stringify(initial)}`;
-  const facts = `${operations} operations, model ${model}${beginning}, ${parts} ${parts === 1 ? "part" : "parts"}, ${taken} steps`;
+  const { model, operations, parts, steps: stepCount, initial } = result;
+  const initialText = initial === null || model === "mutex" ? "" : `, beginning with ${JSON.stringify(initial)}`;
+  const facts = `${operations} operations, model ${model}${initialText}, ${parts} ${parts === 1 ? "part" : "parts"}, ${stepCount} steps`;
   const head = `${file}: ${result.verdict.replace("-", " ")} (${facts})\n`;
   if (result.verdict === "unknown") return `${head}${indent(result.reason)}\n`;
   if (result.verdict === "not-linearizable")
@@ -214,16 +218,16 @@ function resultJson(result: RecordedCheckResult): object {
   };
 }
 
-const value: ValueParser<{ readonly value: CellValue }> = (text) => {
+const parseInitialValue: ValueParser<{ readonly value: CellValue }> = (text) => {
   const read = readValue(text);
   if (read === undefined)
     throw new InvalidArgumentError('Allowed: one value: nil, a number, true, false, "text", [1 2].');
   return read;
 };
 
-const steps = integer({ from: 1, to: Number.MAX_SAFE_INTEGER });
+const parseSteps = integer({ from: 1, to: Number.MAX_SAFE_INTEGER });
 
-const seconds: ValueParser<number> = (text) => {
+const parseSeconds: ValueParser<number> = (text) => {
   const number = Number(text);
   if (text.trim() === "" || !(number > 0 && number < Infinity)) {
     throw new InvalidArgumentError("Allowed: seconds, more than 0.");

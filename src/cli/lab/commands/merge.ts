@@ -5,9 +5,9 @@ import { Command } from "commander";
 import { printableCopy, shellWords } from "../../../base/index.ts";
 import { asCourseReport, JSON_FORMAT, mergeRuns, REPORT_FORMATS } from "../../../course/report/index.ts";
 import { asCampaignReport, CAMPAIGN_FORMAT, mergeReports } from "../../../lab/campaign/index.ts";
-import { type ReportFile, readReportFile, unmergeable, writeReportFile } from "../../../lab/shards/index.ts";
+import { mergeError, type ReportFile, readReportFile, writeReportFile } from "../../../lab/shards/index.ts";
 import { wantsColors, writeStdout } from "../../../platform/terminal/index.ts";
-import { conclude, printResults } from "../../course/course.ts";
+import { finishRuns, printResults } from "../../course/course.ts";
 import { addReport, type ReportRequest, requireWritable } from "../../course/report-flag.ts";
 import { ConfigError } from "../../flags.ts";
 import { manualPage, programName } from "../../package.ts";
@@ -46,7 +46,7 @@ Exit status: 0 no failures, 1 a seed or run failed, 2 invalid flags or reports
 Documentation: ${manualPage("lab/shards")}`;
 
 async function merge(names: readonly string[], flags: MergeFlags): Promise<void> {
-  const files = names.flatMap(filesAt);
+  const files = names.flatMap(expandReportPath);
   for (const { file } of flags.report ?? []) {
     if (files.some((input) => path.resolve(input) === path.resolve(file)))
       throw new ConfigError(`--report ${file} is one of the reports to merge; write the result elsewhere`);
@@ -57,7 +57,7 @@ async function merge(names: readonly string[], flags: MergeFlags): Promise<void>
 }
 
 /** Expands a directory to its JSON files. This is useful in containers that have no shell to expand `*.json`. */
-function filesAt(name: string): readonly string[] {
+function expandReportPath(name: string): readonly string[] {
   if (statSync(name, { throwIfNoEntry: false })?.isDirectory() !== true) return [name];
   const files = readdirSync(name).filter((file) => file.endsWith(".json") && !file.startsWith("."));
   if (files.length === 0) throw new ConfigError(`cannot merge: the directory ${name} has no *.json file`);
@@ -66,16 +66,16 @@ function filesAt(name: string): readonly string[] {
 
 /** The command that wrote all the reports. */
 function producingCommand(parts: readonly ReportFile[]): "simulate" | "course" {
-  const ofFormat = (format: string) => parts.filter(({ report }) => Object(report).format === format);
-  const campaigns = ofFormat(CAMPAIGN_FORMAT.format);
-  const courses = ofFormat(JSON_FORMAT.format);
+  const reportsWithFormat = (format: string) => parts.filter(({ report }) => Object(report).format === format);
+  const campaigns = reportsWithFormat(CAMPAIGN_FORMAT.format);
+  const courses = reportsWithFormat(JSON_FORMAT.format);
   const foreign = parts.find((part) => !campaigns.includes(part) && !courses.includes(part));
   if (foreign !== undefined)
-    throw unmergeable(`${foreign.file} is not a JSON report of keelson simulate or keelson course`);
+    throw mergeError(`${foreign.file} is not a JSON report of keelson simulate or keelson course`);
   const [campaign] = campaigns;
   const [course] = courses;
   if (campaign !== undefined && course !== undefined)
-    throw unmergeable(
+    throw mergeError(
       `mixed commands: ${campaign.file} is from keelson simulate, but ${course.file} is from keelson course`,
     );
   return course === undefined ? "simulate" : "course";
@@ -89,8 +89,11 @@ function mergeCampaign(parts: readonly ReportFile[], { report: requests = [], js
   const report = { ...merged, command: `keelson ${shellWords(process.argv.slice(2))}` };
   for (const { file } of requests) requireWritable("--report", file);
   for (const { file } of requests) writeReportFile(file, report);
-  const look = { program: programName(), colors: wantsColors(process.stdout, process.env) };
-  writeStdout(`${json ? JSON.stringify(report, null, 2) : formatCampaign(printableCopy(report), look)}\n`, look);
+  const outputOptions = { program: programName(), colors: wantsColors(process.stdout, process.env) };
+  writeStdout(
+    `${json ? JSON.stringify(report, null, 2) : formatCampaign(printableCopy(report), outputOptions)}\n`,
+    outputOptions,
+  );
   if (!report.passed) process.exitCode = 1;
 }
 
@@ -103,6 +106,6 @@ async function mergeCourse(parts: readonly ReportFile[], { report: requests = []
     if (results.some(({ passed }) => !passed)) process.exitCode = 1;
   } else {
     printResults(results);
-    await conclude(results, {});
+    await finishRuns(results, {});
   }
 }

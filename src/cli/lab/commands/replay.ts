@@ -16,7 +16,7 @@ import { manualPage } from "../../package.ts";
 import { viewRun } from "../../site/index.ts";
 import { traced } from "../../traced-run.ts";
 import { outcomeText, ScenarioTranscript } from "../simulate/scenario-text.ts";
-import { storyOfRun } from "../trace/explained.ts";
+import { explainViolation } from "../trace/explained.ts";
 
 interface ReplayFlags {
   readonly trace?: string;
@@ -59,22 +59,22 @@ function collectFiles(file: string, before: readonly string[] = []): readonly st
 
 function replay(files: readonly string[], flags: ReplayFlags): void {
   if (flags.trace !== undefined && files.length > 1) throw new ConfigError("--trace needs a single scenario file");
-  const loaded = files.map((file) => ({ file, ...read(file) }));
+  const loaded = files.map((file) => ({ file, ...readScenario(file) }));
   const results = loaded.map(({ file, scenario, expect }) => {
-    const account = new ScenarioTranscript(scenario);
+    const transcript = new ScenarioTranscript(scenario);
     const report = traced(flags.trace, (write) => {
       return runScenario(scenario, (event) => {
-        account.take(event);
+        transcript.add(event);
         write?.(event);
       });
     });
     const asExpected = isExpected(expect, report.violation);
     if (flags.json !== true) {
-      const lines = flags.quiet === true ? [] : account.lines().map(printable);
+      const lines = flags.quiet === true ? [] : transcript.lines().map(printable);
       const isUnexplained = flags.quiet === true || report.violation === undefined;
-      const told = isUnexplained ? undefined : storyOfRun((observe) => runScenario(scenario, observe));
-      const end = told === undefined ? [] : ["", told];
-      writeStdout(`${[...lines, verdict({ file, expect, report, asExpected }), ...end].join("\n")}\n`);
+      const explanation = isUnexplained ? undefined : explainViolation((observe) => runScenario(scenario, observe));
+      const end = explanation === undefined ? [] : ["", explanation];
+      writeStdout(`${[...lines, formatVerdict({ file, expect, report, asExpected }), ...end].join("\n")}\n`);
     }
     const { violation, virtualMs, traceHash } = report;
     return { file, expect, asExpected, ...(violation && { violation }), virtualMs, traceHash };
@@ -83,16 +83,21 @@ function replay(files: readonly string[], flags: ReplayFlags): void {
   if (results.some(({ asExpected }) => !asExpected)) process.exitCode = 1;
 }
 
-function verdict(result: { file: string; expect: ExpectedOutcome; report: SeedReport; asExpected: boolean }): string {
+function formatVerdict(result: {
+  file: string;
+  expect: ExpectedOutcome;
+  report: SeedReport;
+  asExpected: boolean;
+}): string {
   const { file, expect, report, asExpected } = result;
   const expected = expect === "passes" ? "no violation" : `${expect.oracle}: ${expect.rule}`;
-  const word = asExpected ? "as expected" : `NOT AS EXPECTED (${expected})`;
-  const isGone = !asExpected && report.violation === undefined;
-  const advice = isGone ? '. If you have fixed the bug, set "expect" to "passes"' : "";
-  return `${file}: ${word}: ${outcomeText(report)}${advice}`;
+  const status = asExpected ? "as expected" : `NOT AS EXPECTED (${expected})`;
+  const isViolationGone = !asExpected && report.violation === undefined;
+  const advice = isViolationGone ? '. If you have fixed the bug, set "expect" to "passes"' : "";
+  return `${file}: ${status}: ${outcomeText(report)}${advice}`;
 }
 
-function read(file: string): ScenarioFile {
+function readScenario(file: string): ScenarioFile {
   let text: string;
   try {
     text = readTextFile(file);

@@ -5,13 +5,13 @@ import { Command } from "commander";
 import { messageOf, shellWords } from "../../../base/index.ts";
 import { SEED_MAX } from "../../../lab/campaign/index.ts";
 import {
-  drawSettings,
-  type Sameness,
+  type FailureMatch,
+  generateSettings,
   type Scenario,
   type SeedReport,
   type ShrinkProgress,
   scenarioOf,
-  shrinking,
+  shrinkStepwise,
   simulateSeed,
 } from "../../../lab/simulator/index.ts";
 import { formatScenarioFile, parseScenarioFile } from "../../../lab/simulator/scenario-file/index.ts";
@@ -74,7 +74,7 @@ async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
       `--system ${flags.system} has no scenario files, so its seeds can't be shrunk; see the run with ${programName()} simulate --system ${flags.system} --seed ${seed} --view`,
     );
   }
-  const settings = drawSettings(seed, { system: flags.system, voters: flags.replicas });
+  const settings = generateSettings(seed, { system: flags.system, voters: flags.replicas });
   const report = simulateSeed(seed, { settings, record: true });
   if (report.violation === undefined)
     throw new ConfigError(
@@ -82,7 +82,7 @@ async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
     );
   writeOutput(flags.out, ""); // fail before the search if the file is not writable
   writeStderr(`keelson: seed ${seed} breaks ${report.violation.oracle}: ${report.violation.rule}\n`);
-  const { last, how } = await shrinkUntil(scenarioOf(report), flags);
+  const { last, how } = await shrinkUntilStopped(scenarioOf(report), flags);
   if (last === undefined) {
     writeStdout(`seed ${seed} fails, but replaying its decisions does not; no scenario written\n`);
     process.exitCode = 1;
@@ -97,31 +97,31 @@ async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
   if (how === "interrupted") process.exitCode = 130;
 }
 
-type Ending = "fully minimized" | "time limit reached" | "interrupted";
+type StopReason = "fully minimized" | "time limit reached" | "interrupted";
 
 /** Yields to the event loop between replays, for signals and the progress line. */
-async function shrinkUntil(
+async function shrinkUntilStopped(
   start: Scenario,
   { oracle, seconds }: ShrinkFlags,
-): Promise<{ last: ShrinkProgress | undefined; how: Ending }> {
-  const same: Sameness = oracle === true ? "oracle" : "rule";
-  const until = performance.now() + seconds * 1000;
-  const interrupted = { yet: false };
+): Promise<{ last: ShrinkProgress | undefined; how: StopReason }> {
+  const same: FailureMatch = oracle === true ? "oracle" : "rule";
+  const deadlineMs = performance.now() + seconds * 1000;
+  const interrupted = { value: false };
   const interrupt = () => {
-    interrupted.yet = true;
+    interrupted.value = true;
   };
   process.once("SIGINT", interrupt).once("SIGTERM", interrupt);
   const status = new StatusLines(process.stderr);
   let latest: ShrinkProgress | undefined;
   status.showPeriodically(() => (latest === undefined ? [] : [formatShrinking(latest)]));
   try {
-    for (const steps = shrinking(start, { same }); ; ) {
+    for (const steps = shrinkStepwise(start, { same }); ; ) {
       const { done, value } = steps.next();
       if (done === true) return { last: value, how: "fully minimized" };
       latest = value;
       await nextTurn();
-      if (interrupted.yet) return { last: value, how: "interrupted" };
-      if (performance.now() >= until) return { last: value, how: "time limit reached" };
+      if (interrupted.value) return { last: value, how: "interrupted" };
+      if (performance.now() >= deadlineMs) return { last: value, how: "time limit reached" };
     }
   } finally {
     process.off("SIGINT", interrupt).off("SIGTERM", interrupt);

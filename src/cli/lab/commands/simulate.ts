@@ -7,17 +7,17 @@ import { Command, InvalidArgumentError } from "commander";
 import { messageOf, printableCopy, shellWords } from "../../../base/index.ts";
 import type { CourseConfig } from "../../../course/runner/index.ts";
 import {
+  buildCampaignReport,
   Campaign,
   type CampaignState,
   type Job,
   kindOfSystem,
-  readEarlier,
+  readReportToResume,
   reportedJob,
-  reportOf,
+  resumeStateOf,
   SEED_MAX,
   type SeedRange,
   seedsOfShard,
-  stateOf,
 } from "../../../lab/campaign/index.ts";
 import { provenanceOf, writeReportFile } from "../../../lab/shards/index.ts";
 import type { SearchBounds } from "../../../lab/simulator/index.ts";
@@ -27,7 +27,7 @@ import { ConfigError, integer, type ValueParser } from "../../flags.ts";
 import { manualPage, PACKAGE_ROOT, packageVersion, programName } from "../../package.ts";
 import { type ShardFlags, shardBaseOption, shardOf, shardOption } from "../../shard-flags.ts";
 import { viewRun } from "../../site/index.ts";
-import { bounds, DEFAULT_BOUNDS, formatExhaustive, runExhaustive } from "../simulate/exhaustive.ts";
+import { DEFAULT_BOUNDS, formatExhaustive, parseBounds, runExhaustive } from "../simulate/exhaustive.ts";
 import {
   explainClusterSeed,
   formatClusterSeed,
@@ -76,7 +76,7 @@ export function simulateCommand(): Command {
     .option(
       "--minutes <number>",
       "stop starting new runs after this many minutes; without --seeds, the first seed is random",
-      minutes,
+      parseMinutes,
     )
     .option(
       "--seed <number>",
@@ -93,7 +93,7 @@ export function simulateCommand(): Command {
     .option(
       "--exhaustive [bounds]",
       "explore every ordering of a bounded number of events in the Raft core, instead of using seeds",
-      bounds,
+      parseBounds,
     )
     .option("--config <configs...>", "run the course's test configs instead: files, names, or all")
     .option("--replicas <count>", "cluster size (default: determined by the seed)", integer({ from: 1, to: 9 }))
@@ -110,7 +110,7 @@ export function simulateCommand(): Command {
     .action(async (flags: SimulateFlags) => {
       requireShardable(flags);
       validateFlags(flags);
-      if (flags.exhaustive !== undefined) return searchAll(flags.exhaustive, flags);
+      if (flags.exhaustive !== undefined) return runExhaustiveSearch(flags.exhaustive, flags);
       const job = createJob(flags);
       if (flags.seed === undefined) await runCampaign(job, flags);
       else if (flags.view === true) await viewOne(job, String(flags.seed), flags);
@@ -163,11 +163,13 @@ function validateFlags(flags: SimulateFlags): void {
 
 function requireShardable(flags: SimulateFlags): void {
   if (shardOf(flags) === undefined) return;
-  const refusal = (flag: string, why: string) => new ConfigError(`--shard and ${flag} are mutually exclusive: ${why}`);
-  if (flags.seed !== undefined) throw refusal("--seed", "shards divide a range; give --seeds");
-  if (flags.exhaustive !== undefined) throw refusal("--exhaustive", "the search has no seeds to divide");
-  if (flags.minutes !== undefined) throw refusal("--minutes", "a shard must run all its seeds to be merged");
-  if (flags.stopOnFailure === true) throw refusal("--stop-on-failure", "a shard must run all its seeds to be merged");
+  const conflictError = (flag: string, why: string) =>
+    new ConfigError(`--shard and ${flag} are mutually exclusive: ${why}`);
+  if (flags.seed !== undefined) throw conflictError("--seed", "shards divide a range; give --seeds");
+  if (flags.exhaustive !== undefined) throw conflictError("--exhaustive", "the search has no seeds to divide");
+  if (flags.minutes !== undefined) throw conflictError("--minutes", "a shard must run all its seeds to be merged");
+  if (flags.stopOnFailure === true)
+    throw conflictError("--stop-on-failure", "a shard must run all its seeds to be merged");
 }
 
 function createJob({ system, config, replicas, twice = false }: SimulateFlags): Job<CourseConfig> {
@@ -200,11 +202,14 @@ async function runOne(job: Job<CourseConfig>, seed: string, { trace, json }: Sim
   }
 }
 
-async function searchAll(asked: SearchBounds | true, { minutes: limit, json }: SimulateFlags): Promise<void> {
+async function runExhaustiveSearch(
+  requestedBounds: SearchBounds | true,
+  { minutes: limit, json }: SimulateFlags,
+): Promise<void> {
   const stop = new AbortController();
   process.once("SIGINT", () => stop.abort()).once("SIGTERM", () => stop.abort());
-  const within = asked === true ? DEFAULT_BOUNDS : asked;
-  const report = await runExhaustive(within, {
+  const searchBounds = requestedBounds === true ? DEFAULT_BOUNDS : requestedBounds;
+  const report = await runExhaustive(searchBounds, {
     signal: stop.signal,
     ...(limit !== undefined && { limitMs: limit * 60_000 }),
   });
@@ -226,17 +231,17 @@ async function runCampaign(job: Job, flags: SimulateFlags): Promise<void> {
     job: reportedJob(job),
     ...(shard && { shard: { ...shard, seeds, limitSeconds: flags.limit } }),
   };
-  const earlier = flags.resume && file !== undefined ? readEarlier(file, origin) : undefined;
-  const whole = { ...origin, startedAt: earlier?.startedAt ?? new Date().toISOString() };
+  const previousReport = flags.resume && file !== undefined ? readReportToResume(file, origin) : undefined;
+  const metadata = { ...origin, startedAt: previousReport?.startedAt ?? new Date().toISOString() };
   const checkpoint = (state: CampaignState) => {
     if (file === undefined) return;
     try {
-      writeReportFile(file, reportOf(state, whole));
+      writeReportFile(file, buildCampaignReport(state, metadata));
     } catch (error) {
       writeStderr(`keelson: warning: cannot write --report ${file}: ${messageOf(error)}\n`);
     }
   };
-  const look = { program: programName() };
+  const outputOptions = { program: programName() };
   const status = new StatusLines(process.stderr);
   const campaign = new Campaign({
     program: WORKER_PATH,
@@ -246,15 +251,15 @@ async function runCampaign(job: Job, flags: SimulateFlags): Promise<void> {
     ...(flags.minutes !== undefined && { limitMs: flags.minutes * 60_000 }),
     taskLimitMs: flags.limit * 1000,
     stopOnFailure: flags.stopOnFailure ?? false,
-    ...(earlier && { earlier: stateOf(earlier) }),
+    ...(previousReport && { earlier: resumeStateOf(previousReport) }),
     onFailure: (failed) =>
-      status.print(formatFailure(failed, { ...look, job, colors: wantsColors(process.stderr, process.env) })),
+      status.print(formatFailure(failed, { ...outputOptions, job, colors: wantsColors(process.stderr, process.env) })),
     checkpoint,
   });
   const signal = interruptOnSignals(campaign);
   status.showPeriodically(() => [formatProgress(campaign.progress, status.width)]);
   const state = await campaign.run().finally(() => status.close());
-  const report = reportOf(state, whole);
+  const report = buildCampaignReport(state, metadata);
   try {
     // Write the report before printing, because a closed pipe exits the process. Unlike a failed checkpoint, a failure
     // here is fatal.
@@ -263,7 +268,11 @@ async function runCampaign(job: Job, flags: SimulateFlags): Promise<void> {
     const colors = wantsColors(process.stdout, process.env);
     // A scheduler must restart an interrupted shard, even if one of its seeds has failed.
     const isFailed = !report.passed && (shard === undefined || signal.status === 0);
-    finish(json ? toJson(report) : formatCampaign(printableCopy(report), { ...look, colors }), isFailed, signal.status);
+    finish(
+      json ? toJson(report) : formatCampaign(printableCopy(report), { ...outputOptions, colors }),
+      isFailed,
+      signal.status,
+    );
   }
 }
 
@@ -278,23 +287,23 @@ function chooseSeeds({ seeds, minutes: limit }: SimulateFlags): SeedRange {
 
 /** The first signal stops the batch and keeps its result; a second one kills the process. */
 function interruptOnSignals(campaign: Campaign): { readonly status: number } {
-  const ended = { status: 0 };
+  const exit = { status: 0 };
   for (const [signal, number] of [
     ["SIGINT", 2],
     ["SIGTERM", 15],
     ["SIGHUP", 1],
   ] as const) {
     process.once(signal, () => {
-      ended.status = 128 + number;
+      exit.status = 128 + number;
       campaign.interrupt();
     });
   }
-  return ended;
+  return exit;
 }
 
-function finish(text: string, failed: boolean, interrupted = 0): void {
+function finish(text: string, failed: boolean, interruptStatus = 0): void {
   writeStdout(`${text}\n`, { colors: wantsColors(process.stdout, process.env) });
-  process.exitCode = failed ? 1 : interrupted;
+  process.exitCode = failed ? 1 : interruptStatus;
 }
 
 /** Checks that the report is writable before any seeds are run. */
@@ -312,7 +321,7 @@ function toJson(value: unknown): string {
 }
 
 /** Parses a number of minutes, which may be fractional. */
-const minutes: ValueParser<number> = (text) => {
+const parseMinutes: ValueParser<number> = (text) => {
   const value = Number(text);
   if (text.trim() === "" || !(value > 0 && value <= 100_000)) {
     throw new InvalidArgumentError("Allowed: minutes, more than 0, at most 100000.");

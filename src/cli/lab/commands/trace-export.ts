@@ -24,7 +24,7 @@ interface TraceExportOptions extends FilterOptions {
 
 const MERMAID_MESSAGES_MAX = 200;
 const SHIVIZ_EVENTS_MAX = 5000;
-const PIECE_CHARACTERS = 256 * 1024;
+const CHUNK_CHARACTERS = 256 * 1024;
 
 /** The command `keelson trace export`. */
 export function traceExportCommand(): Command {
@@ -59,12 +59,12 @@ async function runExport(file: string, options: TraceExportOptions): Promise<voi
   const exporter = exporterFor(options);
   const filter = filterOf({ ...options, all: options.all || options.perfetto === true });
   // Buffer the formats that can fail on a size limit, so that a failure leaves no partial output.
-  const charactersMax = options.perfetto === true ? PIECE_CHARACTERS : Number.POSITIVE_INFINITY;
-  const pieces = exportPieces(selectedEvents(file, filter), { exporter, charactersMax });
-  const first = await pieces.next();
+  const charactersMax = options.perfetto === true ? CHUNK_CHARACTERS : Number.POSITIVE_INFINITY;
+  const chunks = exportChunks(selectedEvents(file, filter), { exporter, charactersMax });
+  const first = await chunks.next();
   const output = options.out === undefined ? process.stdout : await openOutput(options.out);
-  for (let piece = first; !piece.done; piece = await pieces.next()) {
-    if (!output.write(printableLines(piece.value))) await once(output, "drain");
+  for (let chunk = first; !chunk.done; chunk = await chunks.next()) {
+    if (!output.write(printableLines(chunk.value))) await once(output, "drain");
   }
   if (output === process.stdout) return;
   output.end();
@@ -72,15 +72,15 @@ async function runExport(file: string, options: TraceExportOptions): Promise<voi
 }
 
 function exporterFor({ mermaid, perfetto, shiviz, max }: TraceExportOptions): Exporter {
-  const asked = [mermaid, perfetto, shiviz].filter((one) => one === true).length;
-  if (asked !== 1) throw new ConfigError("choose one format: --mermaid, --perfetto or --shiviz");
+  const formatCount = [mermaid, perfetto, shiviz].filter((one) => one === true).length;
+  if (formatCount !== 1) throw new ConfigError("choose one format: --mermaid, --perfetto or --shiviz");
   if (mermaid === true) return new MermaidExporter({ messagesMax: max ?? MERMAID_MESSAGES_MAX });
   if (shiviz === true) return new ShivizExporter({ eventsMax: max ?? SHIVIZ_EVENTS_MAX });
   if (max !== undefined) throw new ConfigError("--max does not apply to --perfetto, which has no limit");
   return new PerfettoExporter();
 }
 
-async function* exportPieces(
+async function* exportChunks(
   events: ReturnType<typeof selectedEvents>,
   { exporter, charactersMax }: { readonly exporter: Exporter; readonly charactersMax: number },
 ): AsyncGenerator<string, void, undefined> {

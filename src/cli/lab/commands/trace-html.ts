@@ -7,7 +7,7 @@ import { writeStderr } from "../../../platform/terminal/index.ts";
 import { ConfigError } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { writePage } from "../../site/index.ts";
-import { readTrace, traceAt } from "../trace/open-trace.ts";
+import { readTrace, resolveTracePath } from "../trace/open-trace.ts";
 
 /** The page holds the trace gzipped, so the file may be larger than a string. Node reads at most 2 GiB at once. */
 const TRACE_BYTES_MAX = 2 ** 31 - 2;
@@ -19,7 +19,7 @@ export function traceHtmlCommand(): Command {
       "Writes a trace and the trace viewer to a single HTML file, for example to attach to a bug report. The " +
         "file opens in a browser without a server, and makes no network requests.",
     )
-    .argument("<file>", "trace file (plain or gzipped) or run directory", traceAt)
+    .argument("<file>", "trace file (plain or gzipped) or run directory", resolveTracePath)
     .requiredOption("-o, --out <file>", "output file")
     .addHelpText("after", `\nDocumentation: ${manualPage("lab/viewer")}`)
     .action(async (file: string, { out }: { readonly out: string }) => {

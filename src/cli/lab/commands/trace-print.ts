@@ -11,7 +11,7 @@ interface TracePrintOptions extends FilterOptions {
   readonly width?: number;
 }
 
-const NUMBERS = integer({ from: 1, to: Number.MAX_SAFE_INTEGER });
+const parseEventNumber = integer({ from: 1, to: Number.MAX_SAFE_INTEGER });
 
 /** The command `keelson trace print`. */
 export function tracePrintCommand(): Command {
@@ -19,7 +19,7 @@ export function tracePrintCommand(): Command {
     .description("Prints a trace in chronological order, with one column per replica and one for the clients.")
     .argument("<file>", "trace file (plain or gzipped), run directory, or - for standard input");
   return addFilterOptions(command)
-    .option("--around <event>", "show the event with this number and the surrounding events", NUMBERS)
+    .option("--around <event>", "show the event with this number and the surrounding events", parseEventNumber)
     .option(
       "--context <count>",
       "number of events to show before and after the --around event",

@@ -2,7 +2,7 @@
 import { Command } from "commander";
 import { manualPage } from "../../package.ts";
 import { type PageFlags, showSite, withPageFlags } from "../../site/index.ts";
-import { traceAt } from "../trace/open-trace.ts";
+import { resolveTracePath } from "../trace/open-trace.ts";
 
 /** The command `keelson trace view`. */
 export function traceViewCommand(): Command {
@@ -14,7 +14,7 @@ export function traceViewCommand(): Command {
     .argument(
       "<files...>",
       "trace files (plain or gzipped) or run directories",
-      (file, before: readonly string[] = []) => [...before, traceAt(file)],
+      (file, before: readonly string[] = []) => [...before, resolveTracePath(file)],
     );
   return withPageFlags(command)
     .addHelpText("after", `\nDocumentation: ${manualPage("lab/viewer")}`)

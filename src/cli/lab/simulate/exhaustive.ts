@@ -24,34 +24,34 @@ export interface ExhaustiveReport extends ExhaustiveResult {
 }
 
 /** Parses "timeouts=2,proposals=1,crashes=1". Omitted bounds keep their defaults. */
-export const bounds: ValueParser<SearchBounds> = (text) => {
-  const given = text.split(",").map((part) => part.split("="));
-  const isRight = ([name = "", value = ""]: readonly string[]) =>
+export const parseBounds: ValueParser<SearchBounds> = (text) => {
+  const pairs = text.split(",").map((part) => part.split("="));
+  const isValid = ([name = "", value = ""]: readonly string[]) =>
     Object.hasOwn(DEFAULT_BOUNDS, name) && /^[0-9]$/.test(value);
-  if (!given.every(isRight)) {
+  if (!pairs.every(isValid)) {
     throw new InvalidArgumentError(
       "Allowed: timeouts, proposals and crashes from 0 to 9, such as timeouts=3,crashes=0.",
     );
   }
-  return { ...DEFAULT_BOUNDS, ...Object.fromEntries(given.map(([name, value]) => [name, Number(value)])) };
+  return { ...DEFAULT_BOUNDS, ...Object.fromEntries(pairs.map(([name, value]) => [name, Number(value)])) };
 };
 
 /** Searches until everything was visited, a rule is broken, or `limitMs` have passed. Yields for signal handlers. */
 export async function runExhaustive(
-  within: SearchBounds,
+  searchBounds: SearchBounds,
   { limitMs = Number.POSITIVE_INFINITY, signal }: { readonly limitMs?: number; readonly signal: AbortSignal },
 ): Promise<ExhaustiveReport> {
-  const began = performance.now();
-  const steps = searchExhaustively(within);
+  const startMs = performance.now();
+  const steps = searchExhaustively(searchBounds);
   const status = new StatusLines(process.stderr);
-  let shownAt = began;
+  let shownAt = startMs;
   try {
     for (;;) {
       const { done, value } = steps.next();
       const now = performance.now();
-      const report = { bounds: within, wallMs: now - began };
+      const report = { bounds: searchBounds, wallMs: now - startMs };
       if (done === true) return { ...value, ...report, isComplete: true };
-      if (signal.aborted || now - began >= limitMs) return { ...value, ...report, path: [], isComplete: false };
+      if (signal.aborted || now - startMs >= limitMs) return { ...value, ...report, path: [], isComplete: false };
       if (now - shownAt >= REDRAW_MS) {
         shownAt = now;
         if (status.width !== undefined) status.show([formatStates(value)]);
@@ -65,7 +65,7 @@ export async function runExhaustive(
 
 /** Formats the result as text, without a final newline. */
 export function formatExhaustive({
-  bounds: within,
+  bounds: searchBounds,
   states,
   steps,
   violation,
@@ -73,7 +73,7 @@ export function formatExhaustive({
   isComplete,
   wallMs,
 }: ExhaustiveReport): string {
-  const { timeouts, proposals, crashes } = within;
+  const { timeouts, proposals, crashes } = searchBounds;
   const outcome =
     violation === undefined
       ? isComplete
@@ -81,15 +81,15 @@ export function formatExhaustive({
         : "stopped before the end; no rule was broken so far"
       : "a rule is BROKEN";
   return [
-    `3 replicas, up to ${times(timeouts, "timeout")}, ${times(proposals, "proposal")} and ${times(crashes, "crash", "crashes")}; messages lost, late and repeated`,
+    `3 replicas, up to ${pluralize(timeouts, "timeout")}, ${pluralize(proposals, "proposal")} and ${pluralize(crashes, "crash", "crashes")}; messages lost, late and repeated`,
     `${states.toLocaleString("en-US")} states, ${steps.toLocaleString("en-US")} steps in ${formatElapsed(wallMs)}: ${outcome}`,
     ...(violation === undefined ? [] : [`${violation.oracle}: ${violation.rule}: ${violation.detail}`]),
     ...path.map((step, at) => `${String(at + 1).padStart(4)}  ${step}`),
   ].join("\n");
 }
 
-function times(count: number, one: string, several = `${one}s`): string {
-  return `${count} ${count === 1 ? one : several}`;
+function pluralize(count: number, singular: string, plural = `${singular}s`): string {
+  return `${count} ${count === 1 ? singular : plural}`;
 }
 
 function formatStates({ states, open }: ExhaustiveProgress): string {

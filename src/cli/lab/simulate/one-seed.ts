@@ -9,7 +9,7 @@ import type { TraceEvent } from "../../../lab/trace/index.ts";
 import { paintFor } from "../../../platform/terminal/index.ts";
 import { packageVersion } from "../../package.ts";
 import { traced, tracedAsync } from "../../traced-run.ts";
-import { storyOfRun } from "../trace/explained.ts";
+import { explainViolation } from "../trace/explained.ts";
 import { type FailureOptions, formatFailure } from "./summary.ts";
 
 /** Runs one seed of a simulated system. */
@@ -31,7 +31,7 @@ export async function explainClusterSeed(job: ClusterJob, seed: string): Promise
   if (!hasScenarios(systemOfKind(job.kind))) return undefined;
   const events: TraceEvent[] = [];
   await prepareJob(job, SYSTEMS, (event) => events.push(event))({ seed, config: 0 });
-  return storyOfRun((observe) => events.forEach(observe));
+  return explainViolation((observe) => events.forEach(observe));
 }
 
 /** Runs one config with one seed. */
@@ -52,15 +52,15 @@ export function formatClusterSeed(
   { seed, ...options }: FailureOptions & { readonly seed: string },
 ): string {
   const { failure, virtualMs, events, operations, answered, coverage, traceHash } = report;
-  const load =
+  const operationsText =
     answered === undefined ? `${operations} operations checked` : `${answered} of ${operations} operations answered`;
   const paint = paintFor(options);
   const outcome = failure === undefined ? paint("good", "passed") : paint("bad", "FAILED");
-  const happened = Object.entries(coverage).filter(([, times]) => times > 0);
+  const nonZeroCounters = Object.entries(coverage).filter(([, times]) => times > 0);
   return [
-    `seed ${seed}  ${outcome}  ${(virtualMs / 1000).toFixed(1)} s of virtual time, ${events} events, ${load}`,
+    `seed ${seed}  ${outcome}  ${(virtualMs / 1000).toFixed(1)} s of virtual time, ${events} events, ${operationsText}`,
     `trace hash ${traceHash}`,
-    ...happened.map(([name, times]) => `${String(times).padStart(9)}  ${name}`),
+    ...nonZeroCounters.map(([name, times]) => `${String(times).padStart(9)}  ${name}`),
     ...(failure === undefined ? [] : [formatFailure({ seed, ...failure }, options)]),
   ].join("\n");
 }

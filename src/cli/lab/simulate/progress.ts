@@ -9,14 +9,14 @@ const BAR_CELLS_MIN = 6;
 export function formatProgress(progress: CampaignProgress, width: number | undefined): string {
   const counters = formatCounters(progress);
   const cells = Math.min(BAR_CELLS_MAX, (width ?? 0) - counters.length - "[]  ".length);
-  return cells < BAR_CELLS_MIN ? counters : `${progressBar(shareDone(progress), cells)}  ${counters}`;
+  return cells < BAR_CELLS_MIN ? counters : `${progressBar(fractionDone(progress), cells)}  ${counters}`;
 }
 
 function formatCounters(progress: CampaignProgress): string {
   const { runs, total, failing, virtualMs, elapsedMs } = progress;
   const seconds = elapsedMs / 1000;
-  const share = shareDone(progress);
-  const left = share === 0 ? "" : `, ${formatElapsed((elapsedMs / share) * (1 - share))} left`;
+  const fraction = fractionDone(progress);
+  const left = fraction === 0 ? "" : `, ${formatElapsed((elapsedMs / fraction) * (1 - fraction))} left`;
   return [
     `${runs}${total === undefined ? "" : `/${total}`} runs`,
     `${seconds === 0 ? 0 : (runs / seconds).toFixed(1)}/s`,
@@ -27,7 +27,7 @@ function formatCounters(progress: CampaignProgress): string {
 }
 
 /** The progress from 0 to 1, by runs or by time, whichever is closer to its limit. */
-function shareDone({ runs, total, elapsedMs, limitMs }: CampaignProgress): number {
+function fractionDone({ runs, total, elapsedMs, limitMs }: CampaignProgress): number {
   const byRuns = total === undefined ? 0 : runs / total;
   return Math.min(1, Math.max(byRuns, limitMs === undefined ? 0 : elapsedMs / limitMs));
 }

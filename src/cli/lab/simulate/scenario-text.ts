@@ -9,32 +9,32 @@ const LAST_ROWS = 40;
 
 interface Row {
   readonly at: number;
-  readonly who: string;
+  readonly actor: string;
   readonly text: string;
   /** The row is shown even if it isn't among the last ones. */
-  readonly matters: boolean;
+  readonly isSignificant: boolean;
 }
 
 /** Collects the events of a run and formats them. */
 export class ScenarioTranscript {
   readonly #rows: Row[] = [];
-  readonly #fates = new Map<string, string>();
+  readonly #deliveryTexts = new Map<string, string>();
   readonly #untimed: readonly string[];
-  readonly #sent = new Map<string, number>();
-  readonly #begun = new Map<number, { name: string; key: string; invokedAt: number }>();
+  readonly #sendCounts = new Map<string, number>();
+  readonly #invocations = new Map<number, { name: string; key: string; invokedAt: number }>();
 
   constructor({ decisions }: Pick<Scenario, "decisions">) {
     const untimed: string[] = [];
     for (const decision of decisions) {
       if (decision.type === "message")
-        this.#fates.set(`${decision.link}#${decision.n}`, deliveryText(decision.arrivesAfter));
+        this.#deliveryTexts.set(`${decision.link}#${decision.n}`, deliveryText(decision.arrivesAfter));
       else if (!("at" in decision)) untimed.push(untimedText(decision));
     }
     this.#untimed = untimed;
   }
 
   /** Adds the next event of the run. */
-  take(event: TraceEvent): void {
+  add(event: TraceEvent): void {
     const row = this.#rowOf(event);
     if (row !== undefined) this.#rows.push({ at: event.at, ...row });
   }
@@ -42,12 +42,14 @@ export class ScenarioTranscript {
   /** The transcript as lines. */
   lines(): readonly string[] {
     const from = this.#rows.length - LAST_ROWS;
-    const shown = this.#rows.filter(({ matters }, place) => matters || place >= from);
-    const left = this.#rows.length - shown.length;
+    const shown = this.#rows.filter(({ isSignificant: matters }, index) => matters || index >= from);
+    const omittedCount = this.#rows.length - shown.length;
     return [
       ...this.#untimed.map((text) => `             ${text}`),
-      ...(left > 0 ? [`             (${left} earlier changes of state are left out; --trace has everything)`] : []),
-      ...shown.map(({ at, who, text }) => `${(at / 1000).toFixed(3).padStart(9)} s  ${who.padEnd(6)} ${text}`),
+      ...(omittedCount > 0
+        ? [`             (${omittedCount} earlier changes of state are left out; --trace has everything)`]
+        : []),
+      ...shown.map(({ at, actor: who, text }) => `${(at / 1000).toFixed(3).padStart(9)} s  ${who.padEnd(6)} ${text}`),
     ];
   }
 
@@ -56,21 +58,21 @@ export class ScenarioTranscript {
       case "send":
         return this.#sendRow(event);
       case "state":
-        return { who: event.replica, text: stateText(event), matters: event.role !== undefined };
+        return { actor: event.replica, text: stateText(event), isSignificant: event.role !== undefined };
       case "kill":
-        return { who: event.replica, text: `dies ${event.detail ?? ""}`.trim(), matters: true };
+        return { actor: event.replica, text: `dies ${event.detail ?? ""}`.trim(), isSignificant: true };
       case "annotation":
         return {
-          who: event.replica ?? "",
+          actor: event.replica ?? "",
           text: `${event.text} ${event.detail ?? ""}`.trim(),
-          matters: event.topic !== "client",
+          isSignificant: event.topic !== "client",
         };
       case "client-invoke":
-        this.#begun.set(event.operation, { name: event.name, key: event.key, invokedAt: event.at });
-        return { who: event.client, text: invokeText(event).slice(event.client.length + 1), matters: true };
+        this.#invocations.set(event.operation, { name: event.name, key: event.key, invokedAt: event.at });
+        return { actor: event.client, text: invokeText(event).slice(event.client.length + 1), isSignificant: true };
       case "client-return": {
-        const text = returnText(event, this.#begun.get(event.operation)).slice(event.client.length + 1);
-        return { who: event.client, text, matters: true };
+        const text = returnText(event, this.#invocations.get(event.operation)).slice(event.client.length + 1);
+        return { actor: event.client, text, isSignificant: true };
       }
       default:
         return undefined;
@@ -80,12 +82,16 @@ export class ScenarioTranscript {
   /** Includes only the messages that a decision affects. */
   #sendRow({ from, to, message, summary }: SendEvent): Omit<Row, "at"> | undefined {
     const link = `${from}>${to}`;
-    const n = (this.#sent.get(link) ?? 0) + 1;
-    this.#sent.set(link, n);
-    const fate = this.#fates.get(`${link}#${n}`);
-    if (fate === undefined) return undefined;
-    const what = summary === undefined ? message : `${message} (${summary})`;
-    return { who: from, text: `sends ${what} to ${to}, message ${n} of ${link}: ${fate}`, matters: true };
+    const n = (this.#sendCounts.get(link) ?? 0) + 1;
+    this.#sendCounts.set(link, n);
+    const delivery = this.#deliveryTexts.get(`${link}#${n}`);
+    if (delivery === undefined) return undefined;
+    const description = summary === undefined ? message : `${message} (${summary})`;
+    return {
+      actor: from,
+      text: `sends ${description} to ${to}, message ${n} of ${link}: ${delivery}`,
+      isSignificant: true,
+    };
   }
 }
 

@@ -11,7 +11,7 @@ import {
   type ReportedJob,
 } from "../../../lab/campaign/index.ts";
 import { formatShard } from "../../../lab/shards/index.ts";
-import { unwanted } from "../../../lab/simulator/index.ts";
+import { unwantedSituations } from "../../../lab/simulator/index.ts";
 import { type Paint, paintFor } from "../../../platform/terminal/index.ts";
 import { counterLabel } from "./counter-labels.ts";
 import { formatElapsed } from "./progress.ts";
@@ -31,14 +31,14 @@ export interface FailureOptions extends SummaryOptions {
 }
 
 /** Formats a batch's report as text, without a final newline. */
-export function formatCampaign(report: CampaignReport, look: SummaryOptions): string {
-  const paint = paintFor(look);
+export function formatCampaign(report: CampaignReport, summaryOptions: SummaryOptions): string {
+  const paint = paintFor(summaryOptions);
   const { distributions, job } = report;
-  const options = { ...look, job };
+  const options = { ...summaryOptions, job };
   if (distributions === undefined) {
     return [
       headline(report, paint),
-      ...figureLines(report),
+      ...statisticsLines(report),
       ...coverageLines(report, paint),
       ...failureLines(report, options),
       // The counters can fill more than a screen. The headline stays first, because scripts read it there.
@@ -49,13 +49,13 @@ export function formatCampaign(report: CampaignReport, look: SummaryOptions): st
     const path = job.configs?.[job.configContents?.findIndex(({ name }) => name === config) ?? -1];
     return replayCommand(options, { seed, config: path ?? config });
   };
-  const lost = report.totals.failures.filter(({ oracle }) => oracle !== "checks");
+  const simulatorFailures = report.totals.failures.filter(({ oracle }) => oracle !== "checks");
   return [
     formatDistributions(distributions, { ...options, replay }),
     "",
     headline(report, paint),
     "Latencies are in virtual time: each hop to or from the simulator takes 0.1 to 0.12 ms, and computation takes no time.",
-    ...lost.map((failed) => formatFailure(failed, options)),
+    ...simulatorFailures.map((failed) => formatFailure(failed, options)),
   ].join("\n");
 }
 
@@ -93,39 +93,40 @@ export function formatFailure(failed: FailedSeed, { colors, program, job }: Fail
 
 function headline(report: CampaignReport, paint: Paint): string {
   const { seeds, wallMs, provenance, shard } = report;
-  const which = seeds.length === 0 ? "no seeds" : `seeds ${seeds.slice(0, 5).map(formatSeedRange).join(", ")}`;
-  const code = provenance.commit ?? `keelson ${provenance.version}`;
-  const part = shard === undefined ? "" : `shard ${formatShard(shard)}, `;
-  return `${part}${which}: ${verdict(report, paint)}, in ${formatElapsed(wallMs)} (${code}, Node ${provenance.node})`;
+  const seedsText = seeds.length === 0 ? "no seeds" : `seeds ${seeds.slice(0, 5).map(formatSeedRange).join(", ")}`;
+  const build = provenance.commit ?? `keelson ${provenance.version}`;
+  const shardPrefix = shard === undefined ? "" : `shard ${formatShard(shard)}, `;
+  return `${shardPrefix}${seedsText}: ${verdict(report, paint)}, in ${formatElapsed(wallMs)} (${build}, Node ${provenance.node})`;
 }
 
 function verdict({ totals: { runs, failing }, interrupted, job }: CampaignReport, paint: Paint): string {
   const outcome = failing === 0 ? paint("good", "none failed") : paint("bad", `${failing} FAILED`);
-  const early = interrupted ? `${paint("fair", "interrupted")}, ` : "";
+  const interruptedText = interrupted ? `${paint("fair", "interrupted")}, ` : "";
   const twice = job.twice ? ", each executed twice" : "";
-  return `${early}${count(runs)} runs${twice}, ${outcome}`;
+  return `${interruptedText}${formatCount(runs)} runs${twice}, ${outcome}`;
 }
 
-function figureLines({ totals, figures, wallMs, job }: CampaignReport): readonly string[] {
+function statisticsLines({ totals, figures, wallMs, job }: CampaignReport): readonly string[] {
   const perHour = wallMs === 0 ? 0 : figures.virtualHours / (wallMs / 3_600_000);
   const digest = `${totals.traceDigest}, identical for these seeds on any machine`;
   return [
-    `  virtual time  ${figures.virtualHours.toFixed(2)} h: ${count(perHour)} virtual hours per hour, ${count(figures.timesRealTimePerCore)} times real time per core`,
-    `  events        ${count(totals.events)}: ${count(figures.eventsPerSecond)} a second`,
+    `  virtual time  ${figures.virtualHours.toFixed(2)} h: ${formatCount(perHour)} virtual hours per hour, ${formatCount(figures.timesRealTimePerCore)} times real time per core`,
+    `  events        ${formatCount(totals.events)}: ${formatCount(figures.eventsPerSecond)} a second`,
     `  operations    ${operationsText(totals, job)}`,
     ...minimumLines(totals),
     ...recoveryLines(totals),
     `  trace digest  ${digest}`,
     ...(job.twice
-      ? [`  determinism   ${count(totals.runs - totals.failing)} pairs of executions with equal traces`]
+      ? [`  determinism   ${formatCount(totals.runs - totals.failing)} pairs of executions with equal traces`]
       : []),
   ];
 }
 
 function operationsText({ operations, answered }: CampaignReport["totals"], { kind }: CampaignReport["job"]): string {
-  if (answered === undefined) return `${count(operations)} ${kind === "full" ? "answered and checked" : "checked"}`;
+  if (answered === undefined)
+    return `${formatCount(operations)} ${kind === "full" ? "answered and checked" : "checked"}`;
   const percent = Math.floor((100 * answered) / Math.max(1, operations));
-  return `${count(answered)} of ${count(operations)} answered (${percent} %)`;
+  return `${formatCount(answered)} of ${formatCount(operations)} answered (${percent} %)`;
 }
 
 function minimumLines({ leastSafetyMs, leastOperations, leastAnswered }: CampaignReport["totals"]): readonly string[] {
@@ -135,25 +136,31 @@ function minimumLines({ leastSafetyMs, leastOperations, leastAnswered }: Campaig
 }
 
 function recoveryLines({ firstWrite, converged }: CampaignReport["totals"]): readonly string[] {
-  const times = (of: Histogram) => {
-    const [median, p99, max] = [0.5, 0.99, 1].map((share) => count(quantileOfHistogram(of, share) ?? 0));
+  const formatQuantiles = (histogram: Histogram) => {
+    const [median, p99, max] = [0.5, 0.99, 1].map((quantile) =>
+      formatCount(quantileOfHistogram(histogram, quantile) ?? 0),
+    );
     return `median ${median}, p99 ${p99}, longest ${max} ms`;
   };
   if (quantileOfHistogram(converged, 1) === undefined) return [];
-  return [`  after healing first write: ${times(firstWrite)}`, `                all agree:   ${times(converged)}`];
+  return [
+    `  after healing first write: ${formatQuantiles(firstWrite)}`,
+    `                all agree:   ${formatQuantiles(converged)}`,
+  ];
 }
 
 /** Counters that are zero come last, where they are noticed. */
 function coverageLines({ totals }: CampaignReport, paint: Paint): readonly string[] {
   const counters = Object.entries(totals.coverage);
-  const line = ([name, times]: readonly [string, number]) => `${count(times).padStart(15)}  ${counterLabel(name)}`;
-  const never = counters.filter(([name, times]) => times === 0 && !unwanted.some((one) => one === name));
+  const line = ([name, times]: readonly [string, number]) =>
+    `${formatCount(times).padStart(15)}  ${counterLabel(name)}`;
+  const unreached = counters.filter(([name, times]) => times === 0 && !unwantedSituations.some((one) => one === name));
   const reached = counters.filter(([, times]) => times > 0);
   return [
     "reached, in all runs together:",
     ...reached.map(line),
-    ...(never.length === 0 ? [] : [paint("fair", "never reached, and therefore untested:")]),
-    ...never.map((counter) => paint("fair", line(counter))),
+    ...(unreached.length === 0 ? [] : [paint("fair", "never reached, and therefore untested:")]),
+    ...unreached.map((counter) => paint("fair", line(counter))),
   ];
 }
 
@@ -162,10 +169,10 @@ function failureLines({ totals }: CampaignReport, options: FailureOptions): read
   const more = totals.failing - shown.length;
   return [
     ...shown.map((failed) => formatFailure(failed, options)),
-    ...(more > 0 ? [`${count(more)} more failed; a report (--report FILE) names the first 1,000`] : []),
+    ...(more > 0 ? [`${formatCount(more)} more failed; a report (--report FILE) names the first 1,000`] : []),
   ];
 }
 
-function count(value: number): string {
+function formatCount(value: number): string {
   return Math.round(value).toLocaleString("en-US");
 }

@@ -26,16 +26,16 @@ const AFTER_MS = 100;
 const LINES_MAX = 20;
 
 /** Formats the explanation of a violation: its title, the steps that led to it, and the suggested fix. */
-function storyText(found: Story): string {
-  const { badge, title, detail, question, steps, toChange, order } = found;
-  const paper = toChange?.rule === undefined ? "" : ` (${toChange.rule})`;
+function storyText(violationStory: Story): string {
+  const { badge, title, detail, question, steps, toChange, order } = violationStory;
+  const ruleReference = toChange?.rule === undefined ? "" : ` (${toChange.rule})`;
   return [
     `${badge}. ${plainText(title)}`,
     ...(detail === undefined ? [] : [plainText(detail)]),
     "",
     plainText(question),
     ...steps.map(stepText),
-    ...(toChange === undefined ? [] : ["", `What to change: ${plainText(toChange.text)}${paper}`]),
+    ...(toChange === undefined ? [] : ["", `What to change: ${plainText(toChange.text)}${ruleReference}`]),
     ...(order === undefined ? [] : ["", orderText(order)]),
   ]
     .map(printable)
@@ -55,17 +55,19 @@ export function momentText(
   const range = { from: recording.eventAt(at - BEFORE_MS), to: recording.eventAt(at + AFTER_MS) };
   const lines = narrate(recording, range).filter(({ isMinor }) => isMinor !== true);
   const view = recording.stateAfter(event);
-  const asked = replica ?? recording.replicas.find((id) => view.replicas[id]?.role === "leader");
-  const reason = asked === undefined ? undefined : why(recording, { kind: "role", replica: asked, event });
-  const own = withEvent ? why(recording, { kind: "event", event }) : undefined;
+  const replicaId = replica ?? recording.replicas.find((id) => view.replicas[id]?.role === "leader");
+  const roleExplanation =
+    replicaId === undefined ? undefined : why(recording, { kind: "role", replica: replicaId, event });
+  const eventExplanation = withEvent ? why(recording, { kind: "event", event }) : undefined;
   return [
     plainText(title),
     ...(detail === undefined ? [] : [plainText(detail)]),
     ...section("What happens", lines.slice(-LINES_MAX)),
-    ...(reason === undefined ? [] : ["", ...explanationLines(reason)]),
-    ...(own === undefined || plainText(own.question) === plainText(reason?.question ?? [])
+    ...(roleExplanation === undefined ? [] : ["", ...explanationLines(roleExplanation)]),
+    ...(eventExplanation === undefined ||
+    plainText(eventExplanation.question) === plainText(roleExplanation?.question ?? [])
       ? []
-      : ["", ...explanationLines(own)]),
+      : ["", ...explanationLines(eventExplanation)]),
   ]
     .map(printable)
     .join("\n");
@@ -78,15 +80,15 @@ export function runText(recording: Recording): string {
   const heading = printable(`${recording.run?.name}, seed ${recording.run?.seed}: ${VERDICTS[verdict]}`);
   const diagnosed = { ...diagnosis, passed: verdict === "passed" };
   const lines = [heading, ...diagnosisLines(diagnosed, paintFor({ colors: false }))];
-  const found = story(recording);
+  const violationStory = story(recording);
   const [cause] = causes;
   if (cause === undefined) {
-    if (found !== undefined) return [heading, storyText(found)].join("\n");
+    if (violationStory !== undefined) return [heading, storyText(violationStory)].join("\n");
     return [...lines, endText(recording)].join("\n");
   }
   const details = [
     ...(cause.steps.length === 0 ? [] : ["", cause.title, ...cause.steps.map(stepText)]),
-    ...(found?.order === undefined ? [] : ["", orderText(found.order)]),
+    ...(violationStory?.order === undefined ? [] : ["", orderText(violationStory.order)]),
   ];
   return [...lines, ...details.map(printable)].join("\n");
 }
@@ -105,11 +107,11 @@ function endText(recording: Recording): string {
 }
 
 /** Repeats a deterministic run to record it, and explains its violation. Returns undefined if there is none. */
-export function storyOfRun(run: (observe: (event: TraceEvent) => void) => void): string | undefined {
+export function explainViolation(run: (observe: (event: TraceEvent) => void) => void): string | undefined {
   const recording = new Recording();
   run((event) => recording.add(event));
-  const found = story(recording);
-  return found === undefined ? undefined : storyText(found);
+  const violationStory = story(recording);
+  return violationStory === undefined ? undefined : storyText(violationStory);
 }
 
 function section(title: string, lines: readonly NarrationLine[]): readonly string[] {

@@ -13,7 +13,7 @@ export const time: ValueParser<number> = (text) => {
 };
 
 /** Accepts a term or a range of terms, both ends included. */
-const terms: ValueParser<{ readonly from: number; readonly to: number }> = (text) => {
+const parseTerms: ValueParser<{ readonly from: number; readonly to: number }> = (text) => {
   const match = /^(?<from>\d+)(?:\.\.(?<to>\d+))?$/.exec(text);
   const { from, to = from } = match?.groups ?? {};
   if (from === undefined || Number(to) < Number(from)) {
@@ -23,7 +23,7 @@ const terms: ValueParser<{ readonly from: number; readonly to: number }> = (text
 };
 
 /** Creates a parser for a comma-separated list of names. `words` describes the names in error messages. */
-function names(words: string): ValueParser<readonly string[]> {
+function nameList(words: string): ValueParser<readonly string[]> {
   return listOf({ pattern: /./, words });
 }
 
@@ -42,11 +42,11 @@ export interface FilterOptions {
 /** Adds the flags that filter events. */
 export function addFilterOptions(command: Command): Command {
   return command
-    .option("--node <ids>", "filter by replicas or clients, for example n1,n3", names("ids"))
-    .option("--type <types>", "filter by event or message types, for example state,append", names("types"))
-    .option("--message <types>", "show only messages of these types", names("types of messages"))
-    .option("--term <terms>", "filter by term, for example 5 or 5..7", terms)
-    .option("--key <keys>", "filter operations, messages and log entries by key", names("keys"))
+    .option("--node <ids>", "filter by replicas or clients, for example n1,n3", nameList("ids"))
+    .option("--type <types>", "filter by event or message types, for example state,append", nameList("types"))
+    .option("--message <types>", "show only messages of these types", nameList("types of messages"))
+    .option("--term <terms>", "filter by term, for example 5 or 5..7", parseTerms)
+    .option("--key <keys>", "filter operations, messages and log entries by key", nameList("keys"))
     .option("--from <time>", "start time, for example 12.5 (seconds) or 800ms", time)
     .option("--to <time>", "end time", time)
     .option("--all", "include every heartbeat, timer start and write start", false);

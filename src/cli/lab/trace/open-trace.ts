@@ -39,11 +39,11 @@ export async function* readTrace(
     yield* parser.parse(textPieces(process.stdin));
     return;
   }
-  const handle = await openFile(traceAt(file));
+  const handle = await openFile(resolveTracePath(file));
   try {
     const seek = fromMs === undefined ? undefined : await findSeekPoint(handle, fromMs);
     if (seek !== undefined) {
-      yield parser.first(seek.runLine);
+      yield parser.parseRunLine(seek.runLine);
       parser.continueAt(seek);
     }
     // A pipe fails if it is given a position, even 0.
@@ -55,16 +55,16 @@ export async function* readTrace(
 }
 
 /** Resolves a trace file or a run directory to the path of the trace file. Throws ConfigError. */
-export function traceAt(place: string): string {
+export function resolveTracePath(location: string): string {
   try {
-    if (!statSync(place).isDirectory()) return place;
+    if (!statSync(location).isDirectory()) return location;
   } catch (error) {
-    throw new ConfigError(`${place}: ${messageOf(error)}`);
+    throw new ConfigError(`${location}: ${messageOf(error)}`);
   }
-  const file = [TRACE_FILE, GZIPPED_TRACE_FILE].map((name) => path.join(place, name)).find(existsSync);
+  const file = [TRACE_FILE, GZIPPED_TRACE_FILE].map((name) => path.join(location, name)).find(existsSync);
   if (file !== undefined) return file;
   throw new ConfigError(
-    `${place}: this is a directory; give the trace in it, or the directory of one run, which has ${TRACE_FILE}`,
+    `${location}: this is a directory; give the trace in it, or the directory of one run, which has ${TRACE_FILE}`,
   );
 }
 
@@ -94,7 +94,7 @@ class TraceParser {
   }
 
   /** Reads the run line alone. */
-  first(line: string): readonly TraceItem[] {
+  parseRunLine(line: string): readonly TraceItem[] {
     return this.#parseLines([line]);
   }
 

@@ -50,12 +50,12 @@ export async function printTrace(file: string, options: PrintOptions): Promise<P
       else printer.event(item.event, item.number);
       if (printer.isDone) break;
     }
-    const text = printer.take();
+    const text = printer.takeOutput();
     if (text !== "" && !output.write(text)) await drained(output);
     if (printer.isDone) break;
   }
   printer.end();
-  const text = printer.take();
+  const text = printer.takeOutput();
   if (text !== "" && !output.write(text)) await drained(output);
   return printer.result;
 }
@@ -67,7 +67,7 @@ function drained(output: TextOutput): Promise<void> {
 }
 
 /** An event that may be printed. */
-interface Shown {
+interface PrintableEvent {
   readonly event: TraceEvent;
   readonly number: number;
   readonly begun: ReturnType<RunState["openOperation"]>;
@@ -82,8 +82,8 @@ class TracePrinter {
   #layout: ColumnLayout | undefined;
   #lines: string[] = [];
   /** With `around`: the last matching events before the marked one. */
-  #before: Shown[] = [];
-  #after = 0;
+  #leadingContext: PrintableEvent[] = [];
+  #printedSinceTarget = 0;
   #events = 0;
   #printed = 0;
   isDone = false;
@@ -98,7 +98,7 @@ class TracePrinter {
   }
 
   /** Returns the buffered text, once there is a whole chunk or the trace has ended. */
-  take(): string {
+  takeOutput(): string {
     if (this.#lines.length === 0 || (this.#lines.length < CHUNK_LINES && !this.#isEnding)) return "";
     const text = `${this.#lines.join("\n")}\n`;
     this.#lines = [];
@@ -116,14 +116,14 @@ class TracePrinter {
   event(event: TraceEvent, number: number): void {
     this.#events = number;
     if (event.type === "run") this.#begin(event);
-    const begun = event.type === "client-return" ? this.#state.openOperation(event.operation) : undefined;
+    const invocation = event.type === "client-return" ? this.#state.openOperation(event.operation) : undefined;
     this.#state.apply(event);
     const { toMs = Number.POSITIVE_INFINITY } = this.#options.filter;
     if (event.at > toMs) this.isDone = true;
-    const verdict = this.#selector.judge(event, this.#state);
-    const isAsked = number === this.#options.around?.number;
-    if (verdict === "heartbeat" && !isAsked) this.#foldHeartbeat(event);
-    else if (verdict === "print" || isAsked) this.#consider({ event, number, begun });
+    const verdict = this.#selector.decide(event, this.#state);
+    const isTarget = number === this.#options.around?.number;
+    if (verdict === "heartbeat" && !isTarget) this.#omitHeartbeat(event);
+    else if (verdict === "print" || isTarget) this.#printOrBuffer({ event, number, begun: invocation });
   }
 
   end(): void {
@@ -149,40 +149,41 @@ class TracePrinter {
   #restart(state: RunState): void {
     const { filter, width, colors } = this.#options;
     const { replicas = [], clients = [] } = this.#run ?? {};
-    const asked = filter.nodes;
-    requireNodes(asked, [...replicas, ...clients]);
-    const columns = asked === undefined ? replicas : replicas.filter((id) => asked.includes(id));
-    const withClients = clients.length > 0 && (asked === undefined || clients.some((id) => asked.includes(id)));
+    const requestedNodes = filter.nodes;
+    requireNodes(requestedNodes, [...replicas, ...clients]);
+    const columns = requestedNodes === undefined ? replicas : replicas.filter((id) => requestedNodes.includes(id));
+    const withClients =
+      clients.length > 0 && (requestedNodes === undefined || clients.some((id) => requestedNodes.includes(id)));
     this.#state = state;
     this.#rows = new EventRows({ columns, state });
-    const shown = withClients ? [...columns, CLIENTS_COLUMN] : columns;
-    this.#layout = new ColumnLayout({ replicas: shown, width, paint: paintFor({ colors }), numbered: true });
+    const allColumns = withClients ? [...columns, CLIENTS_COLUMN] : columns;
+    this.#layout = new ColumnLayout({ replicas: allColumns, width, paint: paintFor({ colors }), numbered: true });
   }
 
-  #foldHeartbeat(event: TraceEvent): void {
-    const isWaiting = this.#options.around !== undefined && this.#after === 0;
-    if (event.type === "send" && !isWaiting) this.#draw(this.#rows?.fold(event) ?? []);
+  #omitHeartbeat(event: TraceEvent): void {
+    const isBeforeTarget = this.#options.around !== undefined && this.#printedSinceTarget === 0;
+    if (event.type === "send" && !isBeforeTarget) this.#draw(this.#rows?.omitHeartbeat(event) ?? []);
   }
 
-  #consider(shown: Shown): void {
+  #printOrBuffer(candidate: PrintableEvent): void {
     const { around } = this.#options;
-    if (around === undefined) return this.#print(shown, false);
-    if (shown.number < around.number) {
-      this.#before.push(shown);
-      if (this.#before.length > around.context) this.#before.shift();
+    if (around === undefined) return this.#print(candidate, false);
+    if (candidate.number < around.number) {
+      this.#leadingContext.push(candidate);
+      if (this.#leadingContext.length > around.context) this.#leadingContext.shift();
       return;
     }
-    for (const earlier of this.#before) this.#print(earlier, false);
-    this.#before = [];
-    this.#print(shown, shown.number === around.number);
-    this.#after += 1;
-    if (this.#after > around.context) this.isDone = true;
+    for (const earlier of this.#leadingContext) this.#print(earlier, false);
+    this.#leadingContext = [];
+    this.#print(candidate, candidate.number === around.number);
+    this.#printedSinceTarget += 1;
+    if (this.#printedSinceTarget > around.context) this.isDone = true;
   }
 
-  #print({ event, number, begun }: Shown, marked: boolean): void {
+  #print({ event, number, begun: invocation }: PrintableEvent, marked: boolean): void {
     if (event.type === "run") return;
     this.#printed += 1;
-    this.#draw(this.#rows?.add(event, { number, marked, begun }) ?? []);
+    this.#draw(this.#rows?.add(event, { number, marked, begun: invocation }) ?? []);
   }
 
   #draw(entries: readonly ColumnEntry[]): void {

@@ -37,16 +37,16 @@ export async function findSeekPoint(handle: FileHandle, fromMs: number): Promise
   const tail = await bytesAt(handle, { from: Math.max(0, stat.size - TAIL_BYTES), count: TAIL_BYTES });
   const head = await bytesAt(handle, { from: 0, count: HEAD_BYTES });
   const isGzipped = head[0] === 0x1f && head[1] === 0x8b;
-  const index = isGzipped ? await gzippedIndex(tail) : indexIn(tail.toString("utf8"));
-  const place = index?.keyframes.findLast(({ at, offset }) => at < fromMs && offset < stat.size);
-  if (place === undefined) return undefined;
+  const index = isGzipped ? await gzippedIndex(tail) : parseIndex(tail.toString("utf8"));
+  const keyframe = index?.keyframes.findLast(({ at, offset }) => at < fromMs && offset < stat.size);
+  if (keyframe === undefined) return undefined;
   // The offsets are invalid if the file was later compressed, decompressed or saved with other line endings. Such a
   // file is read from the start.
   const expected = isGzipped ? GZIP_MAGIC : KEYFRAME_BEGIN;
-  const found = await bytesAt(handle, { from: place.offset, count: expected.length });
+  const found = await bytesAt(handle, { from: keyframe.offset, count: expected.length });
   if (!found.equals(expected)) return undefined;
-  const runLine = firstLine(isGzipped ? await unpackedStart(head) : head);
-  return runLine === undefined ? undefined : { ...place, runLine };
+  const runLine = firstLine(isGzipped ? await decompressHead(head) : head);
+  return runLine === undefined ? undefined : { ...keyframe, runLine };
 }
 
 async function bytesAt(
@@ -68,7 +68,9 @@ async function gzippedIndex(tail: Buffer): Promise<TraceIndex | undefined> {
     start = start === 0 ? -1 : tail.lastIndexOf(GZIP_MAGIC, start - 1)
   ) {
     try {
-      return indexIn((await inflate(tail.subarray(start), { maxOutputLength: UNPACKED_BYTES_MAX })).toString("utf8"));
+      return parseIndex(
+        (await inflate(tail.subarray(start), { maxOutputLength: UNPACKED_BYTES_MAX })).toString("utf8"),
+      );
     } catch {
       // The magic number occurred by chance inside compressed data.
     }
@@ -76,7 +78,7 @@ async function gzippedIndex(tail: Buffer): Promise<TraceIndex | undefined> {
   return undefined;
 }
 
-function indexIn(text: string): TraceIndex | undefined {
+function parseIndex(text: string): TraceIndex | undefined {
   const line = text.trimEnd().split("\n").at(-1) ?? "";
   const parsed = parseTraceLine(line);
   return parsed.kind === "index" ? parsed.index : undefined;
@@ -86,7 +88,7 @@ function indexIn(text: string): TraceIndex | undefined {
  * Decompresses the start of the file. Returns an empty buffer if it is corrupt or too large; the sequential read then
  * reports any corruption.
  */
-async function unpackedStart(head: Buffer): Promise<Buffer> {
+async function decompressHead(head: Buffer): Promise<Buffer> {
   // Z_SYNC_FLUSH returns partial output, although the member continues beyond this chunk.
   return inflate(head, { finishFlush: 2, maxOutputLength: UNPACKED_BYTES_MAX }).catch(() => Buffer.alloc(0));
 }

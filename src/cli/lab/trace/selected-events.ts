@@ -19,13 +19,17 @@ export async function* selectedEvents(file: string, filter: EventFilter): AsyncG
       if (event.type === "run") requireNodes(filter.nodes, [...event.replicas, ...event.clients]);
       const begun = event.type === "client-return" ? state.openOperation(event.operation) : undefined;
       state.apply(event);
-      if (selector.judge(event, state) === "print" || event.type === "run") yield { event, state, begun };
+      if (selector.decide(event, state) === "print" || event.type === "run") yield { event, state, invocation: begun };
     }
   }
 }
 
 /** Throws ConfigError if a requested node ID does not occur in the trace. */
-export function requireNodes(asked: readonly string[] | undefined, known: readonly string[], flag = "--node"): void {
-  const unknown = asked?.find((id) => !known.includes(id));
+export function requireNodes(
+  requested: readonly string[] | undefined,
+  known: readonly string[],
+  flag = "--node",
+): void {
+  const unknown = requested?.find((id) => !known.includes(id));
   if (unknown !== undefined) throw new ConfigError(`${flag} ${unknown}: the trace has ${known.join(", ")}`);
 }

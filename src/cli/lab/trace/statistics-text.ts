@@ -14,15 +14,15 @@ export function formatStatistics(statistics: TraceStatistics): string {
     `${events} events in ${seconds(durationMs)} s, ${eventsPerSecond} per second`,
     `${sent} messages (${heartbeats} heartbeats and their responses), ` +
       `${delivered} delivered, ${dropped} dropped, ${bytes} bytes`,
-    ...section("events", ["type", "count"], numbers(statistics.types)),
-    ...section("messages", ["type", "sent", "delivered", "dropped"], counts(statistics.messageTypes)),
+    ...section("events", ["type", "count"], countRows(statistics.types)),
+    ...section("messages", ["type", "sent", "delivered", "dropped"], messageCountRows(statistics.messageTypes)),
     ...section("links", ["from/to", "sent", "delivered", "dropped"], linkRows(statistics)),
-    ...section("drops", ["reason", "count"], numbers(statistics.drops)),
+    ...section("drops", ["reason", "count"], countRows(statistics.drops)),
     "",
     `elections: ${statistics.elections}, pre-votes: ${statistics.preElections}, ` +
       `highest term: ${statistics.highestTerm ?? "not recorded"}`,
-    ...leaders(statistics),
-    ...operations(statistics),
+    ...leadersSection(statistics),
+    ...operationsSection(statistics),
     ...section(
       "violations",
       ["seconds", "rule", "detail"],
@@ -33,13 +33,13 @@ export function formatStatistics(statistics: TraceStatistics): string {
 
 /** Links between replicas come first; those of clients are numerous and less informative. */
 function linkRows({ links, run }: TraceStatistics): string[][] {
-  const isBetween = (link = ""): boolean => link.split("/").every((id) => run?.replicas.includes(id) === true);
-  const rows = counts(links);
-  return [...rows.filter(([link]) => isBetween(link)), ...rows.filter(([link]) => !isBetween(link))];
+  const isReplicaLink = (link = ""): boolean => link.split("/").every((id) => run?.replicas.includes(id) === true);
+  const rows = messageCountRows(links);
+  return [...rows.filter(([link]) => isReplicaLink(link)), ...rows.filter(([link]) => !isReplicaLink(link))];
 }
 
-function leaders({ leaders: reigns, durationMs }: TraceStatistics): readonly string[] {
-  const rows = reigns.map(({ replica, term, fromMs, toMs }) => [
+function leadersSection({ leaders: periods, durationMs }: TraceStatistics): readonly string[] {
+  const rows = periods.map(({ replica, term, fromMs, toMs }) => [
     replica,
     term === undefined ? "?" : String(term),
     seconds(fromMs),
@@ -48,7 +48,7 @@ function leaders({ leaders: reigns, durationMs }: TraceStatistics): readonly str
   return section("leaders", ["replica", "term", "from s", "to s"], rows);
 }
 
-function operations({ operations: byName }: TraceStatistics): readonly string[] {
+function operationsSection({ operations: byName }: TraceStatistics): readonly string[] {
   const rows = Object.entries(byName).map(([name, { ok, fail, unknown, open, latencyMs }]) => [
     name,
     ...[ok, fail, unknown, open].map(String),
@@ -57,11 +57,11 @@ function operations({ operations: byName }: TraceStatistics): readonly string[] 
   return section("operations", ["name", "ok", "fail", "unknown", "open", "median ms", "p95", "p99", "max"], rows);
 }
 
-function numbers(byName: Readonly<Record<string, number>>): string[][] {
+function countRows(byName: Readonly<Record<string, number>>): string[][] {
   return Object.entries(byName).map(([name, count]) => [name, String(count)]);
 }
 
-function counts(byName: Readonly<Record<string, MessageCounts>>): string[][] {
+function messageCountRows(byName: Readonly<Record<string, MessageCounts>>): string[][] {
   return Object.entries(byName).map(([name, { sent, delivered, dropped }]) => [
     name,
     ...[sent, delivered, dropped].map(String),

@@ -3,17 +3,17 @@ import { InvalidArgumentError } from "commander";
 import { hostsOf, isHost } from "../../../server/certificates/index.ts";
 
 /** The wildcard addresses, which only a listener can use. */
-const UNSPECIFIED = ["0.0.0.0", "::"];
+const WILDCARD_ADDRESSES = ["0.0.0.0", "::"];
 
 /** Collects the values of a flag that may be repeated: host names, IP addresses or URLs, separated by commas. */
 export function addHosts(text: string, before: readonly string[]): readonly string[] {
-  return [...before, ...text.split(",").map(hostIn)];
+  return [...before, ...text.split(",").map(parseHost)];
 }
 
-function hostIn(text: string): string {
+function parseHost(text: string): string {
   const url = text.includes("://") ? text : `https://${text}`;
   const [host = text] = hostsOf([url]);
-  if (UNSPECIFIED.includes(host)) {
+  if (WILDCARD_ADDRESSES.includes(host)) {
     throw new InvalidArgumentError(
       `${host} is a wildcard address. Specify the addresses that clients and members use.`,
     );

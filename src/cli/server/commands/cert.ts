@@ -6,14 +6,14 @@ import { writeStdout } from "../../../platform/terminal/index.ts";
 import {
   authorityFiles,
   CertificateError,
-  certificateFacts,
+  certAndKeyFiles,
   createAuthority,
   credentialFilesIn,
-  extendList,
-  filesBeside,
+  extendRevocationList,
   hostsOfMember,
   isRevoked,
   issueCertificate,
+  readCertificateInfo,
   readCredentials,
   readPemFile,
   renewCertificate,
@@ -143,12 +143,12 @@ async function renew(
   certFile: string,
   { dir = path.dirname(certFile), days }: { readonly dir: string | undefined; readonly days: number | undefined },
 ): Promise<void> {
-  const before = readCredentials(filesBeside(certFile));
+  const before = readCredentials(certAndKeyFiles(certFile));
   const listFile = revocationListFile(dir);
-  const [facts] = await inFile(certFile, () => certificateFacts(before.cert));
-  if (await inFile(listFile, () => isRevoked(before, listFile)))
+  const [facts] = await withFileContext(certFile, () => readCertificateInfo(before.cert));
+  if (await withFileContext(listFile, () => isRevoked(before, listFile)))
     return print(`${certFile}: not renewed, because it was revoked`);
-  await inFile(certFile, async () => {
+  await withFileContext(certFile, async () => {
     const isSelfSigned = facts?.isSelfSigned === true;
     const renewed = await renewCertificate(before, { authority: isSelfSigned ? undefined : readAuthority(dir), days });
     if (isSelfSigned) replaceFile(certFile, renewed.cert);
@@ -188,9 +188,10 @@ async function revoke(files: readonly string[], { dir, serial = [] }: RevokeFlag
   const directory = dir ?? (files[0] === undefined ? "certs" : path.dirname(files[0]));
   const authority = readAuthority(directory);
   const serialNumbers = [...serial];
-  for (const file of files) serialNumbers.push(...(await inFile(file, () => serialNumbersOf(file, authority))));
+  for (const file of files)
+    serialNumbers.push(...(await withFileContext(file, () => serialNumbersOf(file, authority))));
   const listFile = revocationListFile(directory);
-  const count = await inFile(listFile, () => extendList(listFile, { authority, serialNumbers }));
+  const count = await withFileContext(listFile, () => extendRevocationList(listFile, { authority, serialNumbers }));
   for (const name of [...files, ...serial]) print(`${name}: revoked`);
   print(`${listFile}: lists ${count} ${count === 1 ? "certificate" : "certificates"}`);
   print(`\nCopy ${listFile} to all members. They use it within 10 seconds if they run with these flags:`);
@@ -211,20 +212,20 @@ function showCommand(): Command {
 
 async function show(files: readonly string[]): Promise<void> {
   for (const file of files) {
-    for (const facts of await inFile(file, () => certificateFacts(readPemFile(file)))) {
+    for (const facts of await withFileContext(file, () => readCertificateInfo(readPemFile(file)))) {
       writeStdout(describeCertificate(file, facts));
       if (isExpired(facts)) process.exitCode = 1;
     }
   }
 }
 
-function withDays(command: Command, otherwise: string): Command {
-  const description = `how long the certificate is valid (default: ${otherwise})`;
+function withDays(command: Command, defaultText: string): Command {
+  const description = `how long the certificate is valid (default: ${defaultText})`;
   return command.option("--days <days>", description, integer({ from: 1, to: 36_500 }));
 }
 
 /** Runs `action`, and puts the file's name before the message of a CertificateError. */
-async function inFile<T>(file: string, action: () => T | Promise<T>): Promise<T> {
+async function withFileContext<T>(file: string, action: () => T | Promise<T>): Promise<T> {
   try {
     return await action();
   } catch (error) {

@@ -7,7 +7,7 @@ import { buildSiteIfStale } from "../../../platform/package/site/index.ts";
 import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { type ClusterPlan, DevCluster, planCluster, portsFrom, prepareCluster } from "../../../server/dev/index.ts";
 import { ConfigError, integer, listOf } from "../../flags.ts";
-import { whatToTry } from "../what-to-try.ts";
+import { gettingStartedText } from "../what-to-try.ts";
 
 interface DevFlags {
   readonly dataDir: string;
@@ -60,26 +60,26 @@ async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
   const signal = nextSignal();
   print(`starting three members on 127.0.0.1, data and logs in ${path.relative("", plan.directory) || "."}`);
   const cluster = startCluster(plan, extra);
-  const end = await Promise.race([cluster.ready, signal, cluster.failed]);
-  if (end === "ready") {
-    print(`ready, ${leaderText(cluster)}\n\n${whatToTry(plan, cluster.pids)}\n`);
+  const outcome = await Promise.race([cluster.ready, signal, cluster.failed]);
+  if (outcome === "ready") {
+    print(`ready, ${leaderText(cluster)}\n\n${gettingStartedText(plan, cluster.pids)}\n`);
     // Build the web UI in the background while the members serve clients.
     if (flags.once !== true) buildSiteIfStale().catch((error) => print(`cannot build the web UI: ${messageOf(error)}`));
     await Promise.race([signal, cluster.failed, ...stopAfter(flags)]);
   }
-  if (flags.once === true && end !== "ready") process.exitCode = 1;
+  if (flags.once === true && outcome !== "ready") process.exitCode = 1;
   print("stopping");
   await cluster.stop();
   print("stopped");
 }
 
 async function planAndPrepareCluster(flags: DevFlags): Promise<ClusterPlan> {
-  const plan = planCluster(path.resolve(flags.dataDir), { askedPorts: askedPorts(flags), hasTls: flags.tls });
+  const plan = planCluster(path.resolve(flags.dataDir), { askedPorts: requestedPorts(flags), hasTls: flags.tls });
   await prepareCluster(plan);
   return plan;
 }
 
-function askedPorts({ basePort, ports }: DevFlags): readonly number[] | undefined {
+function requestedPorts({ basePort, ports }: DevFlags): readonly number[] | undefined {
   if (basePort !== undefined && ports !== undefined)
     throw new ConfigError("--base-port and --ports are mutually exclusive");
   if (basePort !== undefined) return portsFrom(basePort);
@@ -115,7 +115,7 @@ function nextSignal(): Promise<string> {
 
 function startCluster(plan: ClusterPlan, extra: readonly string[]): DevCluster {
   const cluster = new DevCluster(plan, extra, {
-    restarting: (name, how) => print(`${name} ${how}; restarting it`),
+    restarting: (name, exitDescription) => print(`${name} ${exitDescription}; restarting it`),
     readyAgain: (name) => print(`${name} is ready again`),
     leaderChanged: (term) => print(`${leaderText(cluster)} (term ${term})`),
     gaveUp: ({ name, logFile }, stderr) => {

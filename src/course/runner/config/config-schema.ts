@@ -2,7 +2,8 @@
 import * as z from "zod";
 import { isAddress } from "../../protocol.ts";
 
-const fraction = (standard: number) => number({ from: 0, to: 1, what: "a number from 0 to 1" }).default(standard);
+const fraction = (defaultValue: number) =>
+  number({ from: 0, to: 1, what: "a number from 0 to 1" }).default(defaultValue);
 
 const target = z
   .string({ error: targetRule })

@@ -81,16 +81,16 @@ export function parseConfig(text: string, { file }: { file: string }): ConfigRes
   const { value: cleaned, warnings } = removeMisplacedSetting(value, file);
   const parsed = configSchema.safeParse(cleaned);
   const problems = parsed.success ? checkEvents(parsed.data, file) : describeIssues(parsed.error.issues, cleaned, file);
-  if (!parsed.success || problems.length > 0) return { ok: false, problems: firstOf(problems, file) };
+  if (!parsed.success || problems.length > 0) return { ok: false, problems: truncateProblems(problems, file) };
   return { ok: true, config: fromFile(parsed.data, configName(file)), warnings };
 }
 
 /** The maximum number of errors to list. */
-const PROBLEMS_SHOWN = 20;
+const LISTED_PROBLEMS_MAX = 20;
 
-function firstOf(problems: readonly string[], file: string): readonly string[] {
-  const more = problems.length - PROBLEMS_SHOWN;
-  return more > 0 ? [...problems.slice(0, PROBLEMS_SHOWN), `${file}: and ${more} more problems`] : problems;
+function truncateProblems(problems: readonly string[], file: string): readonly string[] {
+  const more = problems.length - LISTED_PROBLEMS_MAX;
+  return more > 0 ? [...problems.slice(0, LISTED_PROBLEMS_MAX), `${file}: and ${more} more problems`] : problems;
 }
 
 /** A config's name: its file's name without folder and extension. */
@@ -99,17 +99,17 @@ function configName(file: string): string {
   return base.endsWith(".json") ? base.slice(0, -".json".length) : base;
 }
 
-const MISPLACED = "maximum_get_generation_fail_fraction";
+const MISPLACED_SETTING = "maximum_get_generation_fail_fraction";
 
 /**
  * Removes a setting that the course's own files have at the wrong level, where it never had an effect. Keelson must
  * accept those files to be a drop-in replacement.
  */
 function removeMisplacedSetting(value: unknown, file: string): { value: unknown; warnings: string[] } {
-  if (typeof value !== "object" || value === null || !(MISPLACED in value)) return { value, warnings: [] };
-  const { [MISPLACED]: _, ...cleaned } = value;
+  if (typeof value !== "object" || value === null || !(MISPLACED_SETTING in value)) return { value, warnings: [] };
+  const { [MISPLACED_SETTING]: _, ...cleaned } = value;
   const warning =
-    `${file}: ${MISPLACED} is at the top level, where it has no effect (as in the original simulator, which uses 0.1); ` +
+    `${file}: ${MISPLACED_SETTING} is at the top level, where it has no effect (as in the original simulator, which uses 0.1); ` +
     `move it into "tests" to apply it`;
   return { value: cleaned, warnings: [warning] };
 }
@@ -117,40 +117,42 @@ function removeMisplacedSetting(value: unknown, file: string): { value: unknown;
 function describeIssues(issues: readonly z.core.$ZodIssue[], root: unknown, file: string): string[] {
   return issues.flatMap((issue) => {
     if (issue.code === "unrecognized_keys") return issue.keys.map((key) => describeUnknown([...issue.path, key], file));
-    const found = at(root, issue.path);
-    const place = placeOf(issue.path);
-    if (found === undefined) return [`${file}: ${place} is missing; it ${issue.message}`];
-    return [`${file}: ${place} is ${excerpt(found)}; it ${issue.message}`];
+    const found = valueAtPath(root, issue.path);
+    const location = formatPath(issue.path);
+    if (found === undefined) return [`${file}: ${location} is missing; it ${issue.message}`];
+    return [`${file}: ${location} is ${excerpt(found)}; it ${issue.message}`];
   });
 }
 
 function describeUnknown(path: readonly PropertyKey[], file: string): string {
-  const home = SETTING_HOMES.get(String(path.at(-1)));
-  const advice = home === undefined ? "remove it" : `it belongs in ${home}`;
-  return `${file}: ${placeOf(path)} is not a setting here; ${advice}`;
+  const section = SECTION_BY_SETTING.get(String(path.at(-1)));
+  const advice = section === undefined ? "remove it" : `it belongs in ${section}`;
+  return `${file}: ${formatPath(path)} is not a setting here; ${advice}`;
 }
 
 /** Maps each setting's name to the section where it belongs, for error messages. */
-const SETTING_HOMES: ReadonlyMap<string, string> = new Map([
+const SECTION_BY_SETTING: ReadonlyMap<string, string> = new Map([
   ...settingsIn(configSchema, "the top level"),
   ...settingsIn(configSchema.shape.faults.unwrap(), '"faults"'),
   ...settingsIn(configSchema.shape.tests, '"tests"'),
   ...settingsIn(configSchema.shape.tests.shape.benchmarks, '"tests.benchmarks"'),
 ]);
 
-function settingsIn(schema: z.ZodObject, home: string): [string, string][] {
-  return Object.keys(schema.shape).map((key) => [key, home]);
+function settingsIn(schema: z.ZodObject, section: string): [string, string][] {
+  return Object.keys(schema.shape).map((key) => [key, section]);
 }
 
 function checkEvents(file: ConfigFile, name: string): string[] {
   const latest = file.lifetime + file.end_wait;
   return file.events.flatMap((event, index) => {
-    const place = `${name}: events[${index}]`;
+    const location = `${name}: events[${index}]`;
     const problems = namedReplicas(event)
       .filter((id) => !isReplicaId(id, file.replicas))
-      .map((id) => `${place} names replica "${id}", but there are only ${file.replicas} replicas, starting at "0000"`);
+      .map(
+        (id) => `${location} names replica "${id}", but there are only ${file.replicas} replicas, starting at "0000"`,
+      );
     if (event.time > latest) {
-      problems.push(`${place}.time is ${event.time}; the run ends at ${latest} (lifetime + end_wait)`);
+      problems.push(`${location}.time is ${event.time}; the run ends at ${latest} (lifetime + end_wait)`);
     }
     return problems;
   });
@@ -211,27 +213,27 @@ function eventFromFile(event: EventFile, atMs: number): ConfigEvent {
   switch (event.type) {
     case "kill":
     case "pause":
-      return { atMs, type: event.type, replica: upper(event.replica) };
+      return { atMs, type: event.type, replica: normalizeTarget(event.replica) };
     case "restart":
     case "resume":
-      return { atMs, type: event.type, replica: event.replica && upper(event.replica) };
+      return { atMs, type: event.type, replica: event.replica && normalizeTarget(event.replica) };
     case "part_oneway":
-      return { atMs, type: event.type, from: side(event.from), to: side(event.to) };
+      return { atMs, type: event.type, from: parseSide(event.from), to: parseSide(event.to) };
     default:
       return { atMs, type: event.type };
   }
 }
 
-function side(value: string | readonly string[]): Side {
+function parseSide(value: string | readonly string[]): Side {
   if (value === "others") return "others";
-  return typeof value === "string" ? [upper(value)] : value.map(upper);
+  return typeof value === "string" ? [normalizeTarget(value)] : value.map(normalizeTarget);
 }
 
-function upper(target: string): Target {
+function normalizeTarget(target: string): Target {
   return target === "leader" || target === "non_leader" ? target : target.toUpperCase();
 }
 
-function placeOf(path: readonly PropertyKey[]): string {
+function formatPath(path: readonly PropertyKey[]): string {
   if (path.length === 0) return "the file";
   return path.reduce<string>((text, step) => {
     if (typeof step === "number") return `${text}[${step}]`;
@@ -239,7 +241,7 @@ function placeOf(path: readonly PropertyKey[]): string {
   }, "");
 }
 
-function at(root: unknown, path: readonly PropertyKey[]): unknown {
+function valueAtPath(root: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce<unknown>(
     (value, step) => (typeof value === "object" && value !== null ? Reflect.get(value, step) : undefined),
     root,

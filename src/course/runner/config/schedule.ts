@@ -59,8 +59,8 @@ const ATTEMPTS_MAX = 20;
  */
 export function makeSchedule(config: CourseConfig, seed: string): Schedule {
   let requests = generateRequests(config, seed);
-  for (let draw = 2; draw <= ATTEMPTS_MAX && !hasEnoughKeysForGets(config, requests); draw++) {
-    requests = generateRequests(config, `${seed}/draw ${draw}`);
+  for (let attempt = 2; attempt <= ATTEMPTS_MAX && !hasEnoughKeysForGets(config, requests); attempt++) {
+    requests = generateRequests(config, `${seed}/draw ${attempt}`);
   }
   return { requests, events: makeEvents(config, seed) };
 }

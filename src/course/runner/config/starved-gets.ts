@@ -33,14 +33,15 @@ export function countKeylessGets(config: CourseConfig, requests: readonly Reques
 
 function countStarvedGets(config: CourseConfig, requests: readonly Request[]): number {
   /** The time at which each key owner's first put is acknowledged. */
-  const suppliedAt = new Map<string, number>();
+  const firstAcknowledgedAt = new Map<string, number>();
   let starved = 0;
   for (const { atMs, client, operation } of requests) {
     const owner = ownerOf(config, client);
-    const isSupplied = (suppliedAt.get(owner) ?? Number.POSITIVE_INFINITY) <= atMs;
-    if (operation.type === "get" && isSupplied) continue;
+    const hasKey = (firstAcknowledgedAt.get(owner) ?? Number.POSITIVE_INFINITY) <= atMs;
+    if (operation.type === "get" && hasKey) continue;
     if (operation.type === "get") starved++;
-    if (!suppliedAt.has(owner) && isFaultFree(config, atMs)) suppliedAt.set(owner, atMs + ACKNOWLEDGEMENT_MS);
+    if (!firstAcknowledgedAt.has(owner) && isFaultFree(config, atMs))
+      firstAcknowledgedAt.set(owner, atMs + ACKNOWLEDGEMENT_MS);
   }
   return starved;
 }

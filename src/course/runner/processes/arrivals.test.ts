@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Arrivals } from "./arrivals.ts";
+import { ArrivalQueue } from "./arrivals.ts";
 
 test("Arrivals returns datagrams round-robin by replica, regardless of socket read order", () => {
-  const arrivals = new Arrivals<string>();
+  const arrivals = new ArrivalQueue<string>();
   assert.ok(arrivals.isEmpty);
   for (const [from, datagram] of [
     ["0000", "hello of 0"],

@@ -4,7 +4,7 @@
 import type { CourseAddress } from "../../protocol.ts";
 
 /** Buffers datagrams until `take` is called. */
-export class Arrivals<Datagram> {
+export class ArrivalQueue<Datagram> {
   #bySender = new Map<CourseAddress, Datagram[]>();
 
   get isEmpty(): boolean {

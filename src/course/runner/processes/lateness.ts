@@ -8,7 +8,7 @@ const PERIOD_MS = 10;
 const NOTICEABLE_MS = 3;
 
 /** Accumulated lag below this threshold is carried over to the next annotation. */
-const ANNOTATED_MS = 100;
+const ANNOTATION_THRESHOLD_MS = 100;
 
 /** Short stalls are annotated at most this often. */
 const ANNOTATION_PERIOD_MS = 1000;
@@ -59,8 +59,8 @@ export class StallAnnotator {
   add({ at, starvedMs }: { readonly at: number; readonly starvedMs: number }): void {
     this.#totalMs += starvedMs;
     this.#longestMs = Math.max(this.#longestMs, starvedMs);
-    const isDue = this.#totalMs >= ANNOTATED_MS && at - this.#annotatedAt >= ANNOTATION_PERIOD_MS;
-    if (starvedMs < ANNOTATED_MS && !isDue) return;
+    const isDue = this.#totalMs >= ANNOTATION_THRESHOLD_MS && at - this.#annotatedAt >= ANNOTATION_PERIOD_MS;
+    if (starvedMs < ANNOTATION_THRESHOLD_MS && !isDue) return;
     const lateness = { totalMs: Math.round(this.#totalMs), longestMs: Math.round(this.#longestMs) };
     const text = `the runner's timers fired up to ${lateness.longestMs} ms late`;
     this.#record({ type: "annotation", at, topic: "lateness", text, lateness });

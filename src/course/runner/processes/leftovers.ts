@@ -5,20 +5,20 @@ import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 
 /** The environment variable that holds the marker. */
-export const MARK_VARIABLE = "KEELSON_RUN";
+export const MARKER_VARIABLE = "KEELSON_RUN";
 
 /** The marker prefix shared by all descendants of this process. */
-export const PROGRAM_MARK = `${randomUUID()}:`;
+export const MARKER_PREFIX = `${randomUUID()}:`;
 
 /** Returns the marker for the processes of the run in `directory`, an absolute path. */
-export function runMark(directory: string): string {
-  return `${PROGRAM_MARK}${directory}:`;
+export function runMarker(directory: string): string {
+  return `${MARKER_PREFIX}${directory}:`;
 }
 
-/** Kills all processes whose marker starts with `mark`. */
-export function killMarked(mark: string): void {
+/** Kills all processes whose marker starts with `prefix`. */
+export function killMarked(prefix: string): void {
   for (const pid of processIds()) {
-    if (!variablesOf(pid).some((variable) => variable.startsWith(`${MARK_VARIABLE}=${mark}`))) continue;
+    if (!readEnvironment(pid).some((variable) => variable.startsWith(`${MARKER_VARIABLE}=${prefix}`))) continue;
     try {
       process.kill(pid, "SIGKILL");
     } catch {
@@ -36,7 +36,7 @@ function processIds(): number[] {
 }
 
 /** Returns a process's environment, or an empty list if the process has exited or belongs to another user. */
-function variablesOf(pid: number): string[] {
+function readEnvironment(pid: number): string[] {
   try {
     return readFileSync(`/proc/${pid}/environ`, "utf8").split("\0");
   } catch {

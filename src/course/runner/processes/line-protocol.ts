@@ -18,7 +18,7 @@ export interface LineProtocol {
   /** Encodes a client request as a line. */
   encode(request: RequestDatagram): string;
   /** Converts an event to this protocol's messages and terminology, for the log and trace files. */
-  shown(event: TraceEvent): TraceEvent;
+  translateEvent(event: TraceEvent): TraceEvent;
   /** If the adapter may have failed to detect a leader, returns a sentence that explains why. */
   doubt(): string | undefined;
 }

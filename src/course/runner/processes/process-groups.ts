@@ -1,8 +1,8 @@
 // Tracks the process groups of running replicas, and ensures that they are killed when this process exits.
 import { type ChildProcess, spawn } from "node:child_process";
-import { killMarked, MARK_VARIABLE, PROGRAM_MARK } from "./leftovers.ts";
+import { killMarked, MARKER_PREFIX, MARKER_VARIABLE } from "./leftovers.ts";
 
-const living = new Set<number>();
+const liveGroups = new Set<number>();
 
 /**
  * The watchdog's script. It reads "+PID" and "-PID" lines until its input closes, which happens when this process
@@ -29,7 +29,7 @@ let watchdog: ChildProcess | undefined;
 
 /** Registers a process group by the PID of its leader. */
 export function addGroup(pid: number): void {
-  living.add(pid);
+  liveGroups.add(pid);
   watchdog ??= startWatchdog();
   watchdog.stdin?.write(`+${pid}\n`);
 }
@@ -39,15 +39,15 @@ export function addGroup(pid: number): void {
  * open.
  */
 export function killRemainingGroup(pid: number): void {
-  if (!living.delete(pid)) return;
+  if (!liveGroups.delete(pid)) return;
   signalGroup(pid, "SIGKILL");
   watchdog?.stdin?.write(`-${pid}\n`);
 }
 
 /** Immediately kills every replica that this process started. Called from signal and exit handlers. */
 export function killAllReplicas(): void {
-  for (const pid of living) signalGroup(pid, "SIGKILL");
-  killMarked(PROGRAM_MARK);
+  for (const pid of liveGroups) signalGroup(pid, "SIGKILL");
+  killMarked(MARKER_PREFIX);
 }
 
 /** Sends a signal to a process group. Does nothing if the group no longer exists. */
@@ -61,7 +61,7 @@ export function signalGroup(pid: number, signal: NodeJS.Signals): void {
 
 /** Starts the watchdog. A missing shell is tolerated: replicas are then orphaned only if this process gets SIGKILL. */
 function startWatchdog(): ChildProcess {
-  const args = ["-c", WATCHDOG, "watchman", `${MARK_VARIABLE}=${PROGRAM_MARK}`];
+  const args = ["-c", WATCHDOG, "watchman", `${MARKER_VARIABLE}=${MARKER_PREFIX}`];
   const child = spawn("/bin/sh", args, { stdio: ["pipe", "ignore", "ignore"], detached: true });
   child.on("error", () => {});
   child.stdin?.on("error", () => {});

@@ -9,10 +9,10 @@ import type { LogRole } from "../../log/index.ts";
 import { type CourseAddress, parseDatagram } from "../../protocol.ts";
 import type { Effect, HostedMachine } from "../world/effects.ts";
 import type { HostedWorld, WorldObservers } from "../world/hosted-world.ts";
-import { Arrivals } from "./arrivals.ts";
+import { ArrivalQueue } from "./arrivals.ts";
 import type { Channel, ChannelListener } from "./channel.ts";
 import { traceLateness } from "./lateness.ts";
-import { killMarked, MARK_VARIABLE, runMark } from "./leftovers.ts";
+import { killMarked, MARKER_VARIABLE, runMarker } from "./leftovers.ts";
 import type { LineProtocol } from "./line-protocol.ts";
 import { PIPE_BYTES_MAX, PipeChannel } from "./pipe-channel.ts";
 import { ProjectCopy } from "./project-copy.ts";
@@ -20,11 +20,11 @@ import type { ReplicaCommand } from "./replica-command.ts";
 import { type ExitReport, ReplicaProcess } from "./replica-process.ts";
 import {
   claimRunDirectory,
-  inDirectory,
-  noteLeftovers,
+  recordLeftovers,
   releaseDirectory,
   STATE_FOLDER,
   throwAsDirectoryError,
+  wrapDirectoryErrors,
 } from "./run-directory.ts";
 import { RunRecorder } from "./run-recorder.ts";
 import { readSocketLosses } from "./socket-losses.ts";
@@ -64,25 +64,27 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   readonly #sockets = new Map<CourseAddress, UdpChannel>();
   readonly #onDelivery = new WeakMap<Buffer, () => void>();
   readonly #terminations: Promise<void>[] = [];
-  readonly #arrivals = new Arrivals<Datagram>();
+  readonly #arrivals = new ArrivalQueue<Datagram>();
   /** The environment marker that every process started by a replica inherits. */
-  readonly #mark: string;
+  readonly #marker: string;
   #machine: HostedMachine<Buffer>;
   #startedAt = performance.now();
   #timer: NodeJS.Timeout | undefined;
   /** The deadline of the current timer. */
   #timerDue = Number.POSITIVE_INFINITY;
   #finish: () => void = () => {};
-  #tidyDirectory: () => Promise<void> = async () => {};
+  #cleanUpDirectory: () => Promise<void> = async () => {};
 
   /** Throws RunDirectoryError when the run's directory or its files are unavailable. */
   constructor(options: ProcessHostOptions, makeWorld: (observers: WorldObservers) => World) {
     this.#options = options;
     const { directory, traceFile, lines, observe: notify, traced = () => {} } = options;
-    this.#mark = runMark(path.resolve(directory));
+    this.#marker = runMarker(path.resolve(directory));
     claimRunDirectory(directory);
     const roleOf = (id: CourseAddress): LogRole => this.roleOf(id);
-    const recorder = inDirectory(() => new RunRecorder({ directory, traceFile, roleOf, notify, traced, lines }));
+    const recorder = wrapDirectoryErrors(
+      () => new RunRecorder({ directory, traceFile, roleOf, notify, traced, lines }),
+    );
     this.#recorder = recorder;
     this.world = makeWorld({
       observe: (event) => recorder.event(event),
@@ -98,7 +100,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
 
   /** Writes `runEvent` to the trace, starts the replicas, and runs the simulation. Returns its end time in ms. */
   async run(runEvent: RunEvent): Promise<number> {
-    this.#tidyDirectory = await this.#prepareDirectory().catch(throwAsDirectoryError);
+    this.#cleanUpDirectory = await this.#prepareDirectory().catch(throwAsDirectoryError);
     const finished = this.#nextFinish();
     this.#recorder.message({ ...runEvent, startedAt: new Date().toISOString() });
     await this.#start();
@@ -118,17 +120,17 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     const finished = this.#nextFinish();
     this.#recorder.beginProbes();
     this.#machine = probes;
-    this.#act();
+    this.#runEffects();
     await finished;
   }
 
   /** Terminates all replica processes. Finishes within seconds even if they ignore SIGTERM. */
   async stop(): Promise<void> {
-    for (const id of this.world.fleet.ids) this.#end(id);
+    for (const id of this.world.fleet.ids) this.#terminate(id);
     await Promise.all(this.#terminations);
-    killMarked(this.#mark);
+    killMarked(this.#marker);
     for (const replica of this.#replicas.values()) replica.close();
-    await this.#tidyDirectory();
+    await this.#cleanUpDirectory();
   }
 
   /** Ends the trace, with a verdict if the run has one, and releases the directory. */
@@ -147,11 +149,11 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     const before = readdirSync(directory);
     const copy = project === undefined ? undefined : new ProjectCopy({ project, directory, outDirectory, replicas });
     // Record the file names before copying, so that the next run can clean up if this run is interrupted.
-    if (project !== undefined) noteLeftovers(directory, { names: readdirSync(project), before });
+    if (project !== undefined) recordLeftovers(directory, { names: readdirSync(project), before });
     await copy?.make();
     return async () => {
       await copy?.remove();
-      inDirectory(() => noteLeftovers(directory, { names: readdirSync(directory), before }));
+      wrapDirectoryErrors(() => recordLeftovers(directory, { names: readdirSync(directory), before }));
     };
   }
 
@@ -169,7 +171,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     // As in the original simulator, start_wait begins once all processes have started. No message has been received
     // yet.
     this.#startedAt = performance.now();
-    this.#act();
+    this.#runEffects();
   }
 
   async #restart(id: CourseAddress): Promise<void> {
@@ -182,7 +184,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     const { directory, command } = this.#options;
     const environment = {
       KEELSON_STATE_DIR: this.#stateDirectory(id),
-      [MARK_VARIABLE]: this.#mark,
+      [MARKER_VARIABLE]: this.#marker,
       KEELSON_TRACE: "1",
     };
     return new ReplicaProcess({
@@ -194,7 +196,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
         output: (stream, text) => this.#recorder.output({ replica: id, stream, text, at: this.now() }),
         died: (how) => {
           this.#machine.exited(id, how, this.now());
-          this.#act();
+          this.#runEffects();
         },
       },
     });
@@ -203,8 +205,8 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   async #openChannel(id: CourseAddress): Promise<Channel> {
     const { seed, lines } = this.#options;
     const listener: ChannelListener = {
-      datagram: (bytes, port) => this.#arrived(id, { bytes, port }),
-      sendFailed: (error, bytes) => this.#remarkFailedSend(id, { error, bytes }),
+      datagram: (bytes, port) => this.#enqueue(id, { bytes, port }),
+      sendFailed: (error, bytes) => this.#reportFailedSend(id, { error, bytes }),
     };
     if (lines !== undefined) return new PipeChannel(lines.greeting(id), listener);
     const others = this.world.fleet.ids.filter((other) => other !== id);
@@ -214,7 +216,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   }
 
   /** Queues a datagram until all sockets have been read in this event loop iteration. */
-  #arrived(from: CourseAddress, datagram: Datagram): void {
+  #enqueue(from: CourseAddress, datagram: Datagram): void {
     if (this.#arrivals.isEmpty) {
       setImmediate(() => {
         for (const arrival of this.#arrivals.take()) this.#receive(arrival.from, arrival.datagram);
@@ -246,11 +248,11 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
       if (parsed.kind === "hello" && socket !== undefined) socket.replicaPort = port;
       this.#machine.receive(from, { parsed, packet: bytes, bytes: bytes.length, now });
     }
-    this.#act();
+    this.#runEffects();
   }
 
   /** Runs the world's effects and sets the timer for its next deadline. */
-  #act(): void {
+  #runEffects(): void {
     for (const effect of this.world.fleet.takeEffects()) this.#apply(effect);
     const due = this.#machine.nextDeadline();
     if (due === this.#timerDue) return;
@@ -263,7 +265,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   #wake(): void {
     this.#timerDue = Number.POSITIVE_INFINITY;
     this.#machine.advance(this.now());
-    this.#act();
+    this.#runEffects();
   }
 
   #apply(effect: Effect<Buffer>): void {
@@ -275,13 +277,13 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
       case "request":
         return this.#replicas.get(effect.to)?.send(lines?.encode(effect.message) ?? JSON.stringify(effect.message));
       case "kill":
-        return this.#end(effect.replica);
+        return this.#terminate(effect.replica);
       case "pause":
         return this.#replicas.get(effect.replica)?.pause();
       case "resume":
         return this.#replicas.get(effect.replica)?.resume();
       case "restart":
-        this.#remarkEmptyState(effect.replica);
+        this.#warnIfStateIsEmpty(effect.replica);
         void this.#restart(effect.replica);
         return;
       case "finish":
@@ -289,7 +291,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     }
   }
 
-  #remarkFailedSend(replica: CourseAddress, { error, bytes }: { error: Error; bytes: number }): void {
+  #reportFailedSend(replica: CourseAddress, { error, bytes }: { error: Error; bytes: number }): void {
     if (!this.world.fleet.isRunning(replica)) return;
     const text =
       `missed a message of ${bytes} bytes that the runner could not send (${error.message}); ` +
@@ -298,7 +300,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   }
 
   /** Warns of a restart with an empty state directory: most replicas that forget their vote never wrote it. */
-  #remarkEmptyState(replica: CourseAddress): void {
+  #warnIfStateIsEmpty(replica: CourseAddress): void {
     if (readdirSync(this.#stateDirectory(replica)).length > 0) return;
     const text =
       "was restarted with an empty KEELSON_STATE_DIR: unless it persists its term, vote and log elsewhere, " +
@@ -310,12 +312,12 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     return path.join(path.resolve(this.#options.directory), STATE_FOLDER, replica);
   }
 
-  #end(id: CourseAddress): void {
-    const ending = this.#replicas.get(id)?.end();
-    if (ending !== undefined) this.#terminations.push(ending.then((how) => this.#remarkTermination(id, how)));
+  #terminate(id: CourseAddress): void {
+    const ending = this.#replicas.get(id)?.terminate();
+    if (ending !== undefined) this.#terminations.push(ending.then((how) => this.#reportSlowTermination(id, how)));
   }
 
-  #remarkTermination(replica: CourseAddress, { tookMs, ignoredSigterm }: ExitReport): void {
+  #reportSlowTermination(replica: CourseAddress, { tookMs, ignoredSigterm }: ExitReport): void {
     const at = this.now();
     if (ignoredSigterm) {
       const text = "ignored SIGTERM for 2 s and was killed with SIGKILL; the original simulator would wait forever";

@@ -1,7 +1,7 @@
 // Runs one config on real processes, re-reads any keys that returned wrong values, and grades and diagnoses the result.
-import { type Cause, diagnosing, Recording, textWithStderr } from "../../../lab/explain/index.ts";
+import { type Cause, diagnoseInSteps, Recording, textWithStderr } from "../../../lab/explain/index.ts";
 import type { CourseConfig } from "../config/config.ts";
-import { judgeRun, type RunJudgement, verdictEventOf } from "../result/judgement.ts";
+import { gradeRun, type RunGrade, toVerdictEvent } from "../result/judgement.ts";
 import type { RunResult } from "../result/result.ts";
 import { runEventOf } from "../run-event.ts";
 import { CourseWorld, type RunProgress } from "../world/world.ts";
@@ -52,14 +52,14 @@ export class ProcessRun {
     const probes = host.world.probe(host.now());
     if (probes !== undefined) await host.probe(probes);
     await host.stop();
-    const judgement = judgeRun(config, host.world.outcome());
-    host.close(verdictEventOf(judgement, { at: host.now(), endedAt }));
+    const judgement = gradeRun(config, host.world.outcome());
+    host.close(toVerdictEvent(judgement, { at: host.now(), endedAt }));
     return this.#result({ ...judgement, verdicts: host.world.verdicts.list() }, endedAt);
   }
 
-  async #result(judgement: RunJudgement, durationMs: number): Promise<RunResult> {
+  async #result(judgement: RunGrade, durationMs: number): Promise<RunResult> {
     const { config, configPath, seed, command, directory, replay, logCommand } = this.#options;
-    const { busyMachine, failures, causes } = await runCooperatively(diagnosing(this.#recording));
+    const { busyMachine, failures, causes } = await runCooperatively(diagnoseInSteps(this.#recording));
     return {
       config: config.name,
       configPath,
@@ -68,7 +68,7 @@ export class ProcessRun {
       ...(busyMachine && { busyMachine }),
       ...judgement,
       failures,
-      causes: causes.map((cause) => reported(cause, logCommand)),
+      causes: causes.map((cause) => toReportedCause(cause, logCommand)),
       durationMs,
       directory,
       replay,
@@ -77,7 +77,7 @@ export class ProcessRun {
 }
 
 /** Converts a cause to its report form, adding the command that shows the relevant part of the log. */
-function reported(cause: Cause, logCommand: string): NonNullable<RunResult["causes"]>[number] {
+function toReportedCause(cause: Cause, logCommand: string): NonNullable<RunResult["causes"]>[number] {
   const { kind, certainty, show } = cause;
   const replicas = show.replicas.length === 0 ? "" : ` --replica ${show.replicas.join()}`;
   const range = `--from ${Math.floor(show.from / 100) / 10} --to ${Math.ceil(show.to / 100) / 10}`;

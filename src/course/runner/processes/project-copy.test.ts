@@ -13,7 +13,7 @@ import path from "node:path";
 import { test } from "node:test";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { ProjectCopy } from "./project-copy.ts";
-import { claimRunDirectory, noteLeftovers, releaseDirectory } from "./run-directory.ts";
+import { claimRunDirectory, recordLeftovers, releaseDirectory } from "./run-directory.ts";
 
 test("ProjectCopy isolates the replicas' writes, and keeps only new or modified files on removal", async () => {
   const { project, directory, copy } = projectWith(["kv.py", "lib/a.py", "data/log.json"]);
@@ -53,7 +53,7 @@ test("ProjectCopy skips the simulator and old run files, and links dependencies,
 test("claimRunDirectory deletes files left by earlier replicas, and keeps the user's files", () => {
   const { directory } = projectWith([]);
   for (const name of ["notes.txt", "store.json"]) writeFileSync(path.join(directory, name), "");
-  noteLeftovers(directory, { names: readdirSync(directory), before: ["notes.txt"] });
+  recordLeftovers(directory, { names: readdirSync(directory), before: ["notes.txt"] });
   claimRunDirectory(directory);
   releaseDirectory(directory);
   assert.deepEqual(entriesOf(directory), [".replica-files", "notes.txt"]);

@@ -12,8 +12,8 @@ import { isRunDirectory, isRunnersFile } from "./run-directory.ts";
 /**
  * Dependencies, build caches and hidden files are linked: they are large or private, and should hold no replica data.
  */
-const LINKED = /^(?:node_modules|venv|target|\..*)$/;
-const LEFT_OUT = /^(?:\.git|__pycache__)$/;
+const LINKED_NAMES = /^(?:node_modules|venv|target|\..*)$/;
+const EXCLUDED_NAMES = /^(?:\.git|__pycache__)$/;
 
 /** The size limit for copying one top-level entry. The "project" could be the user's entire home directory. */
 const ENTRY_MAX: Size = { files: 1000, bytes: 64 * 1024 * 1024 };
@@ -46,7 +46,7 @@ export class ProjectCopy {
   readonly #outDirectory: string;
   readonly #replicas: readonly CourseAddress[];
   /** The created items, parents first. `stamp` is used to detect later changes to a file. */
-  readonly #made: (Item & { readonly stamp?: string })[] = [];
+  readonly #createdItems: (Item & { readonly stamp?: string })[] = [];
 
   constructor({ project, directory, outDirectory = path.dirname(directory), replicas }: ProjectCopyOptions) {
     this.#outDirectory = outDirectory;
@@ -73,11 +73,11 @@ export class ProjectCopy {
 
   /** Removes the copied files that the replicas have not modified. Never rejects. */
   async remove(): Promise<void> {
-    for (const { name, kind, stamp } of this.#made.splice(0).reverse()) {
+    for (const { name, kind, stamp } of this.#createdItems.splice(0).reverse()) {
       const file = path.join(this.#directory, name);
       try {
         if (kind === "folder") await rmdir(file);
-        else if ((await stampOf(file)) === stamp) await unlink(file);
+        else if ((await fileFingerprint(file)) === stamp) await unlink(file);
       } catch {
         // A replica has deleted the item, or has added files to the directory.
       }
@@ -92,8 +92,8 @@ export class ProjectCopy {
     const { left, out } = context;
     const file = path.join(entry.parentPath, entry.name);
     const name = path.relative(this.#project, file);
-    if (LEFT_OUT.test(entry.name) || file === out || this.#isOfReplica(entry.name)) return [];
-    if (LINKED.test(entry.name) || !(entry.isFile() || entry.isDirectory())) return [{ name, kind: "link" }];
+    if (EXCLUDED_NAMES.test(entry.name) || file === out || this.#containsReplicaId(entry.name)) return [];
+    if (LINKED_NAMES.test(entry.name) || !(entry.isFile() || entry.isDirectory())) return [{ name, kind: "link" }];
     if (--left.files < 0) return undefined;
     if (entry.isFile()) {
       left.bytes -= (await lstat(file)).size;
@@ -113,7 +113,7 @@ export class ProjectCopy {
    * Whether a name contains a replica ID. Files such as `0001` or `state-0001.json` are left over from an earlier run;
    * the course's simulator also deletes the former.
    */
-  #isOfReplica(name: string): boolean {
+  #containsReplicaId(name: string): boolean {
     return name.split(/[^0-9A-F]/).some((word) => this.#replicas.includes(word));
   }
 
@@ -122,11 +122,11 @@ export class ProjectCopy {
     if (existsSync(copy)) return;
     if (kind === "folder") {
       await mkdir(copy);
-      this.#made.push({ name, kind });
+      this.#createdItems.push({ name, kind });
       return;
     }
     if (kind === "link" || !(await copyWithTimes(source, copy))) await symlink(source, copy);
-    this.#made.push({ name, kind, stamp: await stampOf(copy) });
+    this.#createdItems.push({ name, kind, stamp: await fileFingerprint(copy) });
   }
 }
 
@@ -147,7 +147,7 @@ async function copyWithTimes(source: string, copy: string): Promise<boolean> {
 }
 
 /** Returns a fingerprint that changes when the file is modified or replaced. */
-async function stampOf(file: string): Promise<string> {
+async function fileFingerprint(file: string): Promise<string> {
   const { ino, size, mtimeMs } = await lstat(file);
   return `${ino}/${size}/${mtimeMs}`;
 }

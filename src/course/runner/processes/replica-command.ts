@@ -37,20 +37,20 @@ const PATH_LIST_OPTION = /^(?:-cp|-classpath|--class-path|--module-path)$/;
 export function resolveReplica(text: string): ReplicaCommandResult {
   const [name = "", ...args] = commandWords(text);
   if (name === "") return problem("the replica's command is empty");
-  const program = name.includes("/") ? name : onPath(name);
+  const program = name.includes("/") ? name : findOnPath(name);
   if (program === undefined) return problem(`"${name}" is neither a file in this directory nor a program on the PATH`);
   const fault = programProblem(program) ?? argumentProblem(name, args);
   if (fault !== undefined) return problem(fault);
   const project = needsProject(name, args) ? process.cwd() : undefined;
   // In `make run` and `java -cp out Replica` the last word is not a path, even if a file has that name.
-  const hasNames = project !== undefined || args.some((_, at) => isPathList(args, at));
+  const allowsBareNames = project !== undefined || args.some((_, at) => isPathList(args, at));
   const absolute = args.map((arg, at) => {
     if (isPathList(args, at))
       return arg
         .split(path.delimiter)
         .map((entry) => path.resolve(entry))
         .join(path.delimiter);
-    if (!existsSync(arg) || (hasNames && !/[./]/.test(arg))) return arg;
+    if (!existsSync(arg) || (allowsBareNames && !/[./]/.test(arg))) return arg;
     return project !== undefined && isFolderOfProject(arg) ? arg : path.resolve(arg);
   });
   return { ok: true, command: { program: path.resolve(program), args: absolute, text, project } };
@@ -63,13 +63,13 @@ export function filesOfReplica(text: string): readonly string[] {
 }
 
 function commandWords(text: string): readonly string[] {
-  return existsSync(text) ? [text.includes("/") ? text : `./${text}`] : wordsOf(text);
+  return existsSync(text) ? [text.includes("/") ? text : `./${text}`] : splitShellWords(text);
 }
 
 /**
  * Splits at spaces outside quotes. `--class-path=out` becomes two words, and leading assignments become a call of env.
  */
-function wordsOf(text: string): string[] {
+function splitShellWords(text: string): string[] {
   const words = (text.match(/(?:"[^"]*"|'[^']*'|\\ |\S)+/g) ?? [])
     .map((word) => word.replace(/^~(?=\/)/, homedir).replace(/"([^"]*)"|'([^']*)'|\\( )/g, "$1$2$3"))
     .flatMap((word) => /^(--(?:class|module)-path)=(.*)$/.exec(word)?.slice(1) ?? [word]);
@@ -125,7 +125,7 @@ function isExecutable(file: string): boolean {
   }
 }
 
-function onPath(program: string): string | undefined {
+function findOnPath(program: string): string | undefined {
   return (process.env["PATH"] ?? "")
     .split(path.delimiter)
     .map((folder) => path.join(folder, program))

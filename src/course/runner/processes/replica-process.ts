@@ -43,7 +43,7 @@ const STDERR_TAIL_CHARACTERS = 400;
  * together. Node takes 5 to 30 ms to spawn a process, more on a busy machine. The fifth replica would say hello 0.1 s
  * after the first, which may have sent it a message by then. That fails the run under the original's rule.
  */
-const GATE = 'read line <&3; exec "$@" 3<&-';
+const START_GATE_SCRIPT = 'read line <&3; exec "$@" 3<&-';
 
 /** A replica process that can be terminated and restarted. */
 export class ReplicaProcess {
@@ -63,7 +63,7 @@ export class ReplicaProcess {
     this.#termination = undefined;
     this.#stderrTail = "";
     try {
-      this.#attend(this.#spawn());
+      this.#monitor(this.#spawn());
     } catch (error) {
       this.#options.listener.died(`cannot be started: ${messageOf(error)}`);
     }
@@ -90,7 +90,7 @@ export class ReplicaProcess {
   }
 
   /** Sends SIGTERM, followed by SIGKILL if the process has not exited within SIGTERM_TIMEOUT_MS. */
-  end(): Promise<ExitReport> {
+  terminate(): Promise<ExitReport> {
     this.#termination ??= this.#terminate();
     return this.#termination;
   }
@@ -104,7 +104,7 @@ export class ReplicaProcess {
   #spawn(): ChildProcess {
     const { command, channel, directory, environment } = this.#options;
     const program = [command.program, ...command.args, ...channel.args];
-    return spawn("/bin/sh", ["-c", GATE, "sh", ...program], {
+    return spawn("/bin/sh", ["-c", START_GATE_SCRIPT, "sh", ...program], {
       cwd: directory,
       env: { ...process.env, ...environment },
       stdio: [channel.usesPipes ? "pipe" : "ignore", "pipe", "pipe", "pipe"],
@@ -112,20 +112,20 @@ export class ReplicaProcess {
     });
   }
 
-  #attend(child: ChildProcess): void {
+  #monitor(child: ChildProcess): void {
     this.#child = child;
     if (child.pid !== undefined) addGroup(child.pid);
     const { channel } = this.#options;
     channel.attach(child);
     if (!channel.usesPipes) this.#listen(child, "stdout");
     this.#listen(child, "stderr");
-    child.on("error", (error) => this.#ended(child, `cannot be started: ${error.message}`));
+    child.on("error", (error) => this.#handleExit(child, `cannot be started: ${error.message}`));
     child.on("exit", (status, signal) => {
       const how = signal === null ? `exit status ${status}` : signal;
-      const timer = setTimeout(() => this.#ended(child, how), STDERR_TAIL_MS);
+      const timer = setTimeout(() => this.#handleExit(child, how), STDERR_TAIL_MS);
       child.once("close", () => {
         clearTimeout(timer);
-        this.#ended(child, how);
+        this.#handleExit(child, how);
       });
     });
   }
@@ -158,7 +158,7 @@ export class ReplicaProcess {
     });
   }
 
-  #ended(child: ChildProcess, how: string): void {
+  #handleExit(child: ChildProcess, how: string): void {
     if (child.pid !== undefined) killRemainingGroup(child.pid);
     child.stdout?.destroy();
     child.stderr?.destroy();

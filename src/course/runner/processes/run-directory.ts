@@ -41,7 +41,7 @@ export function isRunDirectory(directory: string): boolean {
  * Records `names` for the next run to delete. Skips the runner's own files and those that existed `before` the replicas
  * started.
  */
-export function noteLeftovers(
+export function recordLeftovers(
   directory: string,
   { names, before }: Record<"names" | "before", readonly string[]>,
 ): void {
@@ -60,7 +60,7 @@ export function claimRunDirectory(directory: string): void {
   if (holder !== undefined) {
     throw new RunDirectoryError(`${directory} is in use by another run (PID ${holder}); use a different --out`);
   }
-  inDirectory(() => {
+  wrapDirectoryErrors(() => {
     mkdirSync(directory, { recursive: true });
     writeFileSync(path.join(directory, CLAIM_FILE), `${process.pid} ${startTimeOf(process.pid)}\n`);
     const list = path.join(directory, LEFTOVERS_FILE);
@@ -72,7 +72,7 @@ export function claimRunDirectory(directory: string): void {
 }
 
 /** Runs `action`, and rethrows its errors as RunDirectoryError. */
-export function inDirectory<T>(action: () => T): T {
+export function wrapDirectoryErrors<T>(action: () => T): T {
   try {
     return action();
   } catch (error) {
@@ -98,8 +98,8 @@ function liveOwnerPid(directory: string): number | undefined {
   } catch {
     return undefined;
   }
-  const [, id, birth] = /^(\d+) (.+)$/m.exec(claim) ?? [];
-  return id !== undefined && birth === startTimeOf(Number(id)) ? Number(id) : undefined;
+  const [, id, startTime] = /^(\d+) (.+)$/m.exec(claim) ?? [];
+  return id !== undefined && startTime === startTimeOf(Number(id)) ? Number(id) : undefined;
 }
 
 /**

@@ -14,7 +14,7 @@ import {
 } from "../../log/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import type { LineProtocol } from "./line-protocol.ts";
-import { TracedErrors } from "./traced-errors.ts";
+import { StderrTraceFilter } from "./traced-errors.ts";
 
 /** Without --trace, longer messages keep only their scalar fields: some replicas send their whole log each time. */
 const BODY_BYTES_MAX = 2000;
@@ -29,7 +29,7 @@ export class RunRecorder {
   readonly #notify: (event: TraceEvent) => void;
   readonly #traced: (event: TraceEvent) => void;
   readonly #lines: LineProtocol | undefined;
-  readonly #errors = new Map<CourseAddress, TracedErrors>();
+  readonly #errors = new Map<CourseAddress, StderrTraceFilter>();
   readonly #roleOf: (replica: CourseAddress) => LogRole;
   /** Replicas that print their own state. The trace omits the roles that the runner infers for them. */
   readonly #selfReporting = new Set<string>();
@@ -46,7 +46,7 @@ export class RunRecorder {
    */
   constructor({
     directory,
-    traceFile: wanted,
+    traceFile: requestedFile,
     roleOf,
     notify,
     traced,
@@ -63,10 +63,10 @@ export class RunRecorder {
     this.#notify = notify;
     this.#traced = traced;
     this.#lines = lines;
-    this.#keepsAllBodies = wanted !== undefined;
+    this.#keepsAllBodies = requestedFile !== undefined;
     this.#log = new RunLogWriter({ directory, divert: (line) => this.#traceLine(line) });
     for (const name of [TRACE_FILE, GZIPPED_TRACE_FILE]) rmSync(path.join(directory, name), { force: true });
-    const traceFile = wanted ?? path.join(directory, TRACE_FILE);
+    const traceFile = requestedFile ?? path.join(directory, TRACE_FILE);
     const traceInDirectory = path.join(directory, traceFile.endsWith(".gz") ? GZIPPED_TRACE_FILE : TRACE_FILE);
     this.#trace = new TraceFile(traceFile);
     // The link lets commands find the trace from the run's directory.
@@ -83,12 +83,12 @@ export class RunRecorder {
   event(event: TraceEvent): void {
     if (event.type === "crash") {
       this.#log.endOutput(event.replica, event.at);
-      this.#write(...this.#errorsOf(event.replica).takeLast());
+      this.#write(...this.#stderrFilterFor(event.replica).takeLast());
     }
     this.#notify(event);
     if (event.type !== "state" || !this.#selfReporting.has(event.replica)) this.#write(event);
-    const told = logEventOf(this.#lines?.shown(event) ?? event);
-    if (told !== undefined) this.#log.event(told);
+    const logEvent = logEventOf(this.#lines?.translateEvent(event) ?? event);
+    if (logEvent !== undefined) this.#log.event(logEvent);
   }
 
   /** Records a message or a client operation in the trace. */
@@ -130,18 +130,18 @@ export class RunRecorder {
 
   #write(...events: readonly TraceEvent[]): void {
     for (const event of events) {
-      const written = this.#trace.write(this.#shortened(this.#lines?.shown(event) ?? event));
-      this.#traced(this.#lines === undefined ? written : this.#shortened(event));
+      const written = this.#trace.write(this.#truncateBody(this.#lines?.translateEvent(event) ?? event));
+      this.#traced(this.#lines === undefined ? written : this.#truncateBody(event));
     }
   }
 
-  #shortened(event: TraceEvent): TraceEvent {
+  #truncateBody(event: TraceEvent): TraceEvent {
     const isTooLong = !this.#keepsAllBodies && event.type === "send" && (event.bytes ?? 0) > BODY_BYTES_MAX;
-    return isTooLong ? { ...event, body: plainFieldsOf(event.body ?? {}) } : event;
+    return isTooLong ? { ...event, body: withoutLargeFields(event.body ?? {}) } : event;
   }
 
-  #errorsOf(replica: CourseAddress): TracedErrors {
-    const errors = this.#errors.get(replica) ?? new TracedErrors();
+  #stderrFilterFor(replica: CourseAddress): StderrTraceFilter {
+    const errors = this.#errors.get(replica) ?? new StderrTraceFilter();
     this.#errors.set(replica, errors);
     return errors;
   }
@@ -164,7 +164,7 @@ export class RunRecorder {
     if (line?.kind !== "event") {
       const printed = { type: "replica-output", at, replica, stream, text } as const;
       this.#notify(printed);
-      if (stream === "stderr") this.#write(...this.#errorsOf(replica).take(printed));
+      if (stream === "stderr") this.#write(...this.#stderrFilterFor(replica).add(printed));
       return false;
     }
     // This line was printed before the replica died. Tracing it now would contradict the kill.
@@ -180,12 +180,12 @@ export class RunRecorder {
  * Returns a copy of an object without arrays, long strings, and nested objects that remain large, such as a whole
  * store.
  */
-function plainFieldsOf(object: JsonValue, depth = 1): JsonValue {
+function withoutLargeFields(object: JsonValue, depth = 1): JsonValue {
   const fields = Object.entries(object ?? {}).flatMap(([name, value]) => {
     if (typeof value === "string") return value.length > PLAIN_CHARACTERS_MAX ? [] : [[name, value]];
     if (typeof value !== "object" || value === null) return [[name, value]];
     if (Array.isArray(value) || depth === PLAIN_DEPTH_MAX) return [];
-    const plain = plainFieldsOf(value, depth + 1);
+    const plain = withoutLargeFields(value, depth + 1);
     return JSON.stringify(plain).length > BODY_BYTES_MAX ? [] : [[name, plain]];
   });
   return Object.fromEntries(fields);

@@ -15,7 +15,7 @@ export function isShell(program: string): boolean {
 
 /** Whether an executable is a shell script: its #! line names a shell, or it is a text file without a #! line. */
 export function isShellScript(file: string): boolean {
-  const head = headOf(file).replace(UTF8_BOM, "");
+  const head = readHead(file).replace(UTF8_BOM, "");
   if (!head.startsWith("#!")) return head !== "" && !head.includes("\0");
   return firstLine(head).slice(2).split(/\s+/).some(isShell);
 }
@@ -25,7 +25,7 @@ export function isShellScript(file: string): boolean {
  * interprets the file regardless of its first line.
  */
 export function scriptProblem(file: string, { shell = isShellScript(file) } = {}): string | undefined {
-  const head = headOf(file);
+  const head = readHead(file);
   if (/^(?:\xff\xfe|\xfe\xff)/.test(head)) return `"${file}" is saved as UTF-16; save it as UTF-8`;
   const line = firstLine(head);
   // A BOM is harmless in a shell script: the shell prints an error for the first line and continues.
@@ -50,7 +50,7 @@ function firstLine(text: string): string {
 }
 
 /** The file's first bytes, one character each; empty if it cannot be read. */
-function headOf(file: string): string {
+function readHead(file: string): string {
   let descriptor: number | undefined;
   try {
     descriptor = openSync(file, "r");

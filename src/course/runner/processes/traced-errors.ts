@@ -7,12 +7,12 @@ const FIRST_LINES = 500;
 const LAST_LINES = 100;
 
 /** The stderr of one replica. */
-export class TracedErrors {
+export class StderrTraceFilter {
   #lines = 0;
   readonly #last: ReplicaOutputEvent[] = [];
 
   /** Adds a line, and returns the events to write to the trace now. */
-  take(line: ReplicaOutputEvent): readonly TraceEvent[] {
+  add(line: ReplicaOutputEvent): readonly TraceEvent[] {
     if (++this.#lines <= FIRST_LINES) return [line];
     if (this.#last.push(line) > LAST_LINES) this.#last.shift();
     if (this.#lines > FIRST_LINES + 1) return [];

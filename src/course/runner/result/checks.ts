@@ -26,7 +26,7 @@ export function messageFloor({ requests, replicas, mix, tests }: CourseConfig): 
 }
 
 /** Verdict codes that have a dedicated check. All other failures are reported by the "conduct" check. */
-const OWN_CHECK: ReadonlySet<RunVerdict["code"]> = new Set([
+const CODES_WITH_OWN_CHECK: ReadonlySet<RunVerdict["code"]> = new Set([
   "incorrect-message",
   "incorrect-answer",
   "not-utf8",
@@ -37,7 +37,7 @@ const OWN_CHECK: ReadonlySet<RunVerdict["code"]> = new Set([
 
 function incorrectCheck({ statistics, verdicts }: WorldOutcome): Check {
   const { incorrect, incorrectGets } = statistics;
-  const offenders = failures(verdicts, ["incorrect-message", "incorrect-answer", "not-utf8"]);
+  const offenders = describeFailures(verdicts, ["incorrect-message", "incorrect-answer", "not-utf8"]);
   return {
     name: "incorrect answers",
     passed: incorrect === 0,
@@ -49,7 +49,7 @@ function incorrectCheck({ statistics, verdicts }: WorldOutcome): Check {
 }
 
 function diedCheck({ statistics, verdicts }: WorldOutcome): Check {
-  const offenders = failures(verdicts, ["died", "never-said-hello", "message-before-hello", "not-utf8"]);
+  const offenders = describeFailures(verdicts, ["died", "never-said-hello", "message-before-hello", "not-utf8"]);
   return {
     name: "replicas died",
     passed: statistics.died === 0,
@@ -58,7 +58,7 @@ function diedCheck({ statistics, verdicts }: WorldOutcome): Check {
 }
 
 function conductCheck({ verdicts }: WorldOutcome): Check {
-  const offences = verdicts.filter(({ severity, code }) => severity === "failure" && !OWN_CHECK.has(code));
+  const offences = verdicts.filter(({ severity, code }) => severity === "failure" && !CODES_WITH_OWN_CHECK.has(code));
   return {
     name: "conduct",
     passed: offences.length === 0,
@@ -82,12 +82,12 @@ function unansweredCheck(
   const { getsNotGenerated } = statistics;
   const replaced =
     isGet || getsNotGenerated === 0 ? "" : ` (${getsNotGenerated} in place of gets without a key to read)`;
-  const all = isGet ? scheduled.gets : scheduled.puts;
+  const planned = isGet ? scheduled.gets : scheduled.puts;
   const fraction = isGet ? config.tests.maximumGetFailFraction : config.tests.maximumPutFailFraction;
   return {
     name: `unanswered ${type}s`,
-    passed: unanswered <= fraction * all,
-    detail: `${unanswered} of ${sent} sent${replaced}; allowed ${Math.floor(fraction * all)}, which is ${percent(fraction)} of the ${all} planned ${type}s`,
+    passed: unanswered <= fraction * planned,
+    detail: `${unanswered} of ${sent} sent${replaced}; allowed ${Math.floor(fraction * planned)}, which is ${percent(fraction)} of the ${planned} planned ${type}s`,
   };
 }
 
@@ -96,14 +96,14 @@ function generatedCheck(config: CourseConfig, { statistics, scheduled, keylessGe
   const fraction = config.tests.maximumGetGenerationFailFraction;
   const allowed = fraction * scheduled.gets;
   const passed = getsNotGenerated <= allowed;
-  const blame =
+  const configHint =
     !passed && keylessGets > allowed
       ? `. No replica can pass with this config and seed: ${keylessGets} of the gets come before their client's first put. Raise "requests", or lower "mix"`
       : "";
   return {
     name: "gets generated",
     passed,
-    detail: `${getsNotGenerated} of ${scheduled.gets} gets had no acknowledged key to read; allowed ${percent(fraction)}${blame}`,
+    detail: `${getsNotGenerated} of ${scheduled.gets} gets had no acknowledged key to read; allowed ${percent(fraction)}${configHint}`,
   };
 }
 
@@ -132,7 +132,7 @@ function linearizableCheck({ operations }: WorldOutcome): Check {
   }
 }
 
-function failures(verdicts: readonly RunVerdict[], codes: readonly RunVerdict["code"][]): string[] {
+function describeFailures(verdicts: readonly RunVerdict[], codes: readonly RunVerdict["code"][]): string[] {
   return verdicts.filter(({ severity, code }) => severity === "failure" && codes.includes(code)).map(describe);
 }
 

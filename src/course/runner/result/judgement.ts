@@ -7,10 +7,10 @@ import type { RunResult } from "./result.ts";
 import { scoreRun } from "./scoring.ts";
 
 /** The result fields that depend only on the simulation, and not on how the replicas were hosted. */
-export type RunJudgement = Pick<RunResult, "passed" | "checks" | "scores" | "verdicts" | "statistics" | "operations">;
+export type RunGrade = Pick<RunResult, "passed" | "checks" | "scores" | "verdicts" | "statistics" | "operations">;
 
 /** Grades a run. The run passes if all checks pass. */
-export function judgeRun(config: CourseConfig, outcome: WorldOutcome): RunJudgement {
+export function gradeRun(config: CourseConfig, outcome: WorldOutcome): RunGrade {
   const { verdicts, statistics, operations } = outcome;
   const checks = checkRun(config, outcome);
   const passed = checks.every((check) => check.passed);
@@ -18,8 +18,8 @@ export function judgeRun(config: CourseConfig, outcome: WorldOutcome): RunJudgem
 }
 
 /** Converts the grading result to the final event of the run's trace. */
-export function verdictEventOf(
-  { passed, checks, scores }: RunJudgement,
+export function toVerdictEvent(
+  { passed, checks, scores }: RunGrade,
   { at, endedAt }: { readonly at: number; readonly endedAt: number },
 ): VerdictEvent {
   return {

@@ -18,7 +18,7 @@ export function scoreRun(config: CourseConfig, statistics: Statistics): Score[] 
 }
 
 /** Counts `fail` responses and unanswered requests. Redirects are not failures. */
-export function failuresOf(statistics: Statistics): number {
+export function countFailures(statistics: Statistics): number {
   const { getFailures, putFailures, unansweredGets, unansweredPuts } = statistics;
   return getFailures + putFailures + unansweredGets + unansweredPuts;
 }
@@ -36,7 +36,7 @@ function metricValue(metric: Metric, statistics: Statistics): number | undefined
     case "total_msgs":
       return statistics.totalMessages;
     case "failures":
-      return failuresOf(statistics);
+      return countFailures(statistics);
     case "duplicates":
       return statistics.duplicates;
     case "median_latency":

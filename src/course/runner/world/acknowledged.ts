@@ -2,7 +2,7 @@
 import type { CourseAddress } from "../../protocol.ts";
 
 /** The acknowledged puts of a run. */
-export class Acknowledged {
+export class AcknowledgedPuts {
   readonly #shared: boolean;
   /** Key to value, by owner, in the order of the keys' first acknowledgements. */
   readonly #values = new Map<string, Map<string, string>>();

@@ -5,7 +5,7 @@ import { type AnswerDatagram, type CourseAddress, NO_LEADER, type RequestDatagra
 import type { CourseConfig } from "../config/config.ts";
 import { randomMid, type ScheduledRequest } from "../config/schedule.ts";
 import type { CourseOperation } from "../result/result.ts";
-import { Acknowledged } from "./acknowledged.ts";
+import { AcknowledgedPuts } from "./acknowledged.ts";
 import {
   type AttemptState,
   type ClientLink,
@@ -17,7 +17,7 @@ import {
 import type { Verdicts } from "./verdicts.ts";
 
 /** The clients' dependencies. */
-export interface ClientParts<Packet> extends ClientLink<Packet> {
+export interface ClientDependencies<Packet> extends ClientLink<Packet> {
   readonly config: CourseConfig;
   readonly seed: string;
   readonly verdicts: Verdicts;
@@ -50,28 +50,28 @@ interface Attempt {
 
 /** All clients of a run. */
 export class Clients<Packet> {
-  readonly acknowledged: Acknowledged;
+  readonly acknowledged: AcknowledgedPuts;
   /** The gets that did not return the last acknowledged put. */
   readonly wrongGets: Pick<CourseOperation, "key" | "client">[] = [];
-  readonly #parts: ClientParts<Packet>;
+  readonly #deps: ClientDependencies<Packet>;
   readonly #requests: Request[] = [];
   readonly #attempts = new Map<string, Attempt>();
   /** The leader that each client knows. */
-  readonly #beliefs = new Map<CourseAddress, CourseAddress>();
+  readonly #cachedLeaders = new Map<CourseAddress, CourseAddress>();
 
-  constructor(parts: ClientParts<Packet>) {
-    this.#parts = parts;
-    this.acknowledged = new Acknowledged({ shared: parts.config.sharedKeys > 0 });
+  constructor(deps: ClientDependencies<Packet>) {
+    this.#deps = deps;
+    this.acknowledged = new AcknowledgedPuts({ shared: deps.config.sharedKeys > 0 });
   }
 
   /** Makes all clients forget their leader. */
   forgetLeader(): void {
-    this.#beliefs.clear();
+    this.#cachedLeaders.clear();
   }
 
   /** Makes a scheduled request. */
   start({ index, client, operation }: ScheduledRequest, now: number): void {
-    const { counts, seed, observeMessage } = this.#parts;
+    const { counts, seed, observeMessage } = this.#deps;
     const key = operation.type === "get" ? this.acknowledged.chooseKey(client, operation.choice) : operation.key;
     if (key === undefined) counts.getsNotGenerated++;
     const put = operation.type === "put" ? operation : key === undefined ? operation.instead : undefined;
@@ -104,32 +104,32 @@ export class Clients<Packet> {
   }
 
   /** Handles a response from the replica `from`. `bytes` is the datagram's size, for the trace. */
-  answer(from: CourseAddress, message: AnswerDatagram, { now, bytes }: { now: number; bytes: number }): void {
+  handleAnswer(from: CourseAddress, message: AnswerDatagram, { now, bytes }: { now: number; bytes: number }): void {
     const attempt = this.#attempts.get(message.MID);
-    traceAnswer(this.#parts, { from, message, bytes, now });
+    traceAnswer(this.#deps, { from, message, bytes, now });
     const fault = responseViolation(message, attempt);
-    if (fault !== undefined) return this.#incorrect(from, fault, now);
+    if (fault !== undefined) return this.#reportIncorrect(from, fault, now);
     if (attempt === undefined) return;
-    if (attempt.state === "done") return this.#duplicate(from, attempt, now);
-    this.#beliefs.set(message.dst, message.leader);
-    this.#parts.counts.hopLatenciesMs.push(now - attempt.sentAt);
+    if (attempt.state === "done") return this.#reportDuplicate(from, attempt, now);
+    this.#cachedLeaders.set(message.dst, message.leader);
+    this.#deps.counts.hopLatenciesMs.push(now - attempt.sentAt);
     attempt.state = STATE_AFTER[message.type];
     switch (message.type) {
       case "ok":
         return this.#complete(attempt.request, { from, message, now });
       case "redirect":
-        this.#parts.counts.redirects++;
+        this.#deps.counts.redirects++;
         return this.#send(attempt.request, now);
       case "fail":
-        if (attempt.request.type === "get") this.#parts.counts.getFailures++;
-        else this.#parts.counts.putFailures++;
+        if (attempt.request.type === "get") this.#deps.counts.getFailures++;
+        else this.#deps.counts.putFailures++;
         return this.#send(attempt.request, now);
     }
   }
 
   /** Answered operations so far, for a progress display. */
   get answered(): number {
-    return this.#parts.counts.endToEndLatenciesMs.length;
+    return this.#deps.counts.endToEndLatenciesMs.length;
   }
 
   /** How many requests of a type are unanswered. */
@@ -153,7 +153,7 @@ export class Clients<Packet> {
   }
 
   #send(request: Request, now: number): void {
-    const { fleet } = this.#parts;
+    const { fleet } = this.#deps;
     const { client, type, key, random } = request;
     const MID = randomMid(random);
     const randomReplica = random.shuffle(fleet.ids).find((id) => fleet.isLiving(id));
@@ -167,14 +167,14 @@ export class Clients<Packet> {
       type === "get"
         ? { ...envelope, type: "get", MID, key }
         : { ...envelope, type: "put", MID, key, value: request.value ?? "" };
-    sendRequest(this.#parts, message, now);
+    sendRequest(this.#deps, message, now);
   }
 
   /** Returns the client's cached leader, or NO_LEADER. Clears the cache if that leader is down. */
   #livingLeader(client: CourseAddress): CourseAddress {
-    const believed = this.#beliefs.get(client);
-    if (believed !== undefined && this.#parts.fleet.isLiving(believed)) return believed;
-    this.#beliefs.delete(client);
+    const cached = this.#cachedLeaders.get(client);
+    if (cached !== undefined && this.#deps.fleet.isLiving(cached)) return cached;
+    this.#cachedLeaders.delete(client);
     return NO_LEADER;
   }
 
@@ -182,7 +182,7 @@ export class Clients<Packet> {
     request: Request,
     { from, message, now }: { from: CourseAddress; message: AnswerDatagram; now: number },
   ): void {
-    const { counts, observeMessage } = this.#parts;
+    const { counts, observeMessage } = this.#deps;
     request.completedAt = now;
     request.answeredBy = from;
     counts.endToEndLatenciesMs.push(now - request.invokedAt);
@@ -201,7 +201,7 @@ export class Clients<Packet> {
     counts.incorrectGets++;
     this.wrongGets.push({ key: request.key, client });
     const fault = `a get of ${request.key} by ${client} returned "${value}"; its last acknowledged put was "${expected}"`;
-    this.#incorrect(from, fault + this.#overlapNote(request), now);
+    this.#reportIncorrect(from, fault + this.#overlapNote(request), now);
   }
 
   /**
@@ -216,14 +216,14 @@ export class Clients<Packet> {
     return overlapping ? " (a put of this key overlapped the get or was never answered)" : "";
   }
 
-  #duplicate(from: CourseAddress, { request }: Attempt, now: number): void {
-    this.#parts.counts.duplicates++;
+  #reportDuplicate(from: CourseAddress, { request }: Attempt, now: number): void {
+    this.#deps.counts.duplicates++;
     const text = `sent a duplicate answer: ${request.answeredBy} had already answered this ${request.type} from ${request.client}`;
-    this.#parts.verdicts.add({ severity: "warning", code: "duplicate-answer", replica: from, at: now, text });
+    this.#deps.verdicts.add({ severity: "warning", code: "duplicate-answer", replica: from, at: now, text });
   }
 
-  #incorrect(from: CourseAddress, text: string, now: number): void {
-    const { counts, verdicts, observe } = this.#parts;
+  #reportIncorrect(from: CourseAddress, text: string, now: number): void {
+    const { counts, verdicts, observe } = this.#deps;
     counts.incorrect++;
     verdicts.add({ severity: "failure", code: "incorrect-answer", replica: from, at: now, text });
     observe?.({ type: "violation", at: now, rule: "correct answers", detail: text, replica: from });

@@ -35,11 +35,11 @@ export class FaultInjector {
       random = new Prng(`${this.#seed}/link/${name}`);
       this.#links.set(name, random);
     }
-    return this.#draw(random);
+    return this.#randomFaults(random);
   }
 
   /** Consumes a fixed number of random values, so that a message's faults don't depend on earlier outcomes. */
-  #draw(random: Prng): InjectedFaults {
+  #randomFaults(random: Prng): InjectedFaults {
     const { delayMs, jitterMs, reorder, reorderMs, duplicate } = this.#faults;
     const lost = random.chance(this.#drops);
     const jitter = random.float() * jitterMs;

@@ -4,17 +4,17 @@ import type { CourseAddress } from "../../protocol.ts";
 import type { Effect } from "./effects.ts";
 
 /** A replica is "starting" until it sends hello, "killed" if the runner stopped it, and "died" if it failed. */
-export type Life = "starting" | "running" | "killed" | "died";
+export type Lifecycle = "starting" | "running" | "killed" | "died";
 
 interface Replica<Packet> {
-  life: Life;
+  lifecycle: Lifecycle;
   paused: boolean;
   /** Whether the replica has ever sent hello, including before a restart. */
   everReady: boolean;
   /** Whether the replica has been restarted, which exempts it from the rule for messages before hello. */
   restarted: boolean;
   /** Whether the replica is treated as dead. It still exchanges messages, but clients and events skip it. */
-  givenUp: boolean;
+  treatedAsDead: boolean;
   /** Deliveries that are queued until the replica sends hello. */
   held: Effect<Packet>[];
 }
@@ -23,23 +23,23 @@ interface Replica<Packet> {
 const HELD_MAX = 1000;
 
 /** The sender, receiver and time of a message to a replica. */
-export interface Sending {
+export interface SendInfo {
   readonly from: CourseAddress;
   readonly to: CourseAddress;
   readonly now: number;
 }
 
 /** Decides whether a message sent before the receiver's first hello is queued or dropped. */
-export type EarlySendingRule = (sending: Sending) => "held" | "lost";
+export type BeforeHelloPolicy = (send: SendInfo) => "held" | "lost";
 
 /** Holds the state of all replicas in a run, and the queue of effects for the host. */
 export class Fleet<Packet> {
   readonly ids: readonly CourseAddress[];
   readonly #replicas: ReadonlyMap<CourseAddress, Replica<Packet>>;
-  readonly #handleBeforeHello: EarlySendingRule;
+  readonly #handleBeforeHello: BeforeHelloPolicy;
   #effects: Effect<Packet>[] = [];
 
-  constructor(ids: readonly CourseAddress[], handleBeforeHello: EarlySendingRule) {
+  constructor(ids: readonly CourseAddress[], handleBeforeHello: BeforeHelloPolicy) {
     this.ids = ids;
     this.#handleBeforeHello = handleBeforeHello;
     this.#replicas = new Map(this.ids.map((id) => [id, newReplica()] as const));
@@ -47,13 +47,13 @@ export class Fleet<Packet> {
 
   /** Whether the replica's process is believed to be running. Returns false for an unknown ID. */
   isRunning(id: CourseAddress): boolean {
-    const life = this.#replicas.get(id)?.life;
-    return life === "starting" || life === "running";
+    const lifecycle = this.#replicas.get(id)?.lifecycle;
+    return lifecycle === "starting" || lifecycle === "running";
   }
 
   /** Whether the replica is running and is not treated as dead. Clients and kill events target only such replicas. */
   isLiving(id: CourseAddress): boolean {
-    return this.isRunning(id) && this.#replicas.get(id)?.givenUp === false;
+    return this.isRunning(id) && this.#replicas.get(id)?.treatedAsDead === false;
   }
 
   isPaused(id: CourseAddress): boolean {
@@ -74,12 +74,12 @@ export class Fleet<Packet> {
 
   /** Returns the running replicas that have sent hello. */
   listening(): CourseAddress[] {
-    return this.ids.filter((id) => this.#replicas.get(id)?.life === "running");
+    return this.ids.filter((id) => this.#replicas.get(id)?.lifecycle === "running");
   }
 
   /** Returns the replicas that were killed and have not been restarted. */
   killed(): CourseAddress[] {
-    return this.ids.filter((id) => this.#replicas.get(id)?.life === "killed");
+    return this.ids.filter((id) => this.#replicas.get(id)?.lifecycle === "killed");
   }
 
   paused(): CourseAddress[] {
@@ -87,41 +87,41 @@ export class Fleet<Packet> {
   }
 
   /** Handles a replica's hello, and delivers its queued messages. */
-  ready(id: CourseAddress): void {
+  markReady(id: CourseAddress): void {
     const replica = this.#replicas.get(id);
-    if (replica?.life !== "starting") return;
-    replica.life = "running";
+    if (replica?.lifecycle !== "starting") return;
+    replica.lifecycle = "running";
     replica.everReady = true;
     this.#effects.push(...replica.held);
     replica.held = [];
   }
 
   /** Marks a replica as stopped, and discards its queued messages. */
-  end(id: CourseAddress, life: "killed" | "died"): void {
+  markStopped(id: CourseAddress, lifecycle: "killed" | "died"): void {
     const replica = this.#replicas.get(id);
     if (replica === undefined) return;
-    replica.life = life;
+    replica.lifecycle = lifecycle;
     replica.paused = false;
     replica.held = [];
   }
 
   /** Asks the host to terminate the replica's process. */
   kill(id: CourseAddress): void {
-    this.end(id, "killed");
+    this.markStopped(id, "killed");
     this.emit({ type: "kill", replica: id });
   }
 
   /** Treats a replica as dead for the rest of the run, although its process keeps running. */
-  giveUp(id: CourseAddress): void {
+  treatAsDead(id: CourseAddress): void {
     const replica = this.#replicas.get(id);
-    if (replica !== undefined) replica.givenUp = true;
+    if (replica !== undefined) replica.treatedAsDead = true;
   }
 
   /** Starts a killed replica again. */
   restart(id: CourseAddress): void {
     const replica = this.#replicas.get(id);
-    if (replica?.life !== "killed") return;
-    replica.life = "starting";
+    if (replica?.lifecycle !== "killed") return;
+    replica.lifecycle = "starting";
     replica.restarted = true;
     this.emit({ type: "restart", replica: id });
   }
@@ -138,14 +138,14 @@ export class Fleet<Packet> {
    * Delivers to a running replica: immediately, or after its hello. Returns the reason if the message is lost. The rule
    * for early messages applies only before a replica's first hello, because the others can't know of a restart.
    */
-  deliver(effect: Effect<Packet>, sending: Sending): DropReason | undefined {
-    const replica = this.#replicas.get(sending.to);
+  deliver(effect: Effect<Packet>, send: SendInfo): DropReason | undefined {
+    const replica = this.#replicas.get(send.to);
     if (replica === undefined) return "dead";
-    if (replica.life !== "starting") {
+    if (replica.lifecycle !== "starting") {
       this.#effects.push(effect);
       return undefined;
     }
-    if (replica.givenUp || (!replica.restarted && this.#handleBeforeHello(sending) === "lost")) return "not-ready";
+    if (replica.treatedAsDead || (!replica.restarted && this.#handleBeforeHello(send) === "lost")) return "not-ready";
     if (replica.held.length >= HELD_MAX) return "overflow";
     replica.held.push(effect);
     return undefined;
@@ -164,5 +164,5 @@ export class Fleet<Packet> {
 }
 
 function newReplica<Packet>(): Replica<Packet> {
-  return { life: "starting", paused: false, everReady: false, restarted: false, givenUp: false, held: [] };
+  return { lifecycle: "starting", paused: false, everReady: false, restarted: false, treatedAsDead: false, held: [] };
 }

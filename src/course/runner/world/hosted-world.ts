@@ -4,7 +4,7 @@ import type { CourseAddress } from "../../protocol.ts";
 import type { HostedMachine } from "./effects.ts";
 import type { Fleet } from "./fleet.ts";
 import type { Counts } from "./statistics.ts";
-import type { Remark, Verdicts } from "./verdicts.ts";
+import type { VerdictOccurrence, Verdicts } from "./verdicts.ts";
 
 /** The receivers of a world's events. */
 export interface WorldObservers {
@@ -22,5 +22,5 @@ export interface HostedWorld<Packet> extends HostedMachine<Packet> {
   /** The replica that the log marks as the leader, or NO_LEADER. */
   readonly leader: CourseAddress;
   /** Records something that only the host can see, such as an ignored signal. */
-  remark(remark: Remark): void;
+  remark(remark: VerdictOccurrence): void;
 }

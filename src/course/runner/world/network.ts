@@ -38,7 +38,7 @@ export interface MessageNumbers {
 }
 
 /** The network's dependencies. */
-export interface NetworkParts<Packet> {
+export interface NetworkDependencies<Packet> {
   readonly config: Pick<CourseConfig, "drops" | "faults">;
   readonly seed: string;
   readonly fleet: Fleet<Packet>;
@@ -60,7 +60,7 @@ export const RELIABLE_NETWORK = {
 export class CourseNetwork<Packet> {
   /** Set by a test step to hold or drop specific messages. */
   interceptor: Interceptor | undefined;
-  readonly #parts: NetworkParts<Packet>;
+  readonly #deps: NetworkDependencies<Packet>;
   readonly #injector: FaultInjector;
   readonly #inFlight = new TimedQueue<Transmission<Packet>>();
   /** The messages that the interceptor has held, in order. */
@@ -72,23 +72,23 @@ export class CourseNetwork<Packet> {
   /** Links cut in one direction, as "from/to". */
   readonly #cuts = new Set<string>();
 
-  constructor(parts: NetworkParts<Packet>) {
-    this.#parts = parts;
-    this.#sides = [parts.fleet.ids];
-    const { seed, config } = parts;
+  constructor(deps: NetworkDependencies<Packet>) {
+    this.#deps = deps;
+    this.#sides = [deps.fleet.ids];
+    const { seed, config } = deps;
     this.#injector = new FaultInjector({ seed, drops: config.drops, faults: config.faults });
   }
 
   /** Splits the replicas: `majority` on one side, all others on the other. Replaces an earlier split. */
   partition(majority: readonly CourseAddress[], now: number): void {
-    const { ids } = this.#parts.fleet;
+    const { ids } = this.#deps.fleet;
     this.#sides = [ids.filter((id) => majority.includes(id)), ids.filter((id) => !majority.includes(id))];
     this.#observePartition(now);
   }
 
   /** Replaces the partition and all cuts: two replicas are linked only if one of the groups has both. */
   connect(groups: readonly (readonly CourseAddress[])[], now: number): void {
-    this.#sides = this.#parts.fleet.ids.map((id) => [id]);
+    this.#sides = this.#deps.fleet.ids.map((id) => [id]);
     for (const group of groups.toReversed()) {
       const joined = this.#sides.filter((side) => side.some((id) => group.includes(id)));
       this.#sides = [joined.flat().sort(), ...this.#sides.filter((side) => !joined.includes(side))];
@@ -111,7 +111,7 @@ export class CourseNetwork<Packet> {
     );
     const deliver = (transmission: Transmission<Packet>, at: number): void => {
       if (this.#isSeparated(transmission.from, transmission.to)) this.#drop(transmission, "partition", at);
-      else this.#arrive(transmission, at);
+      else this.#deliver(transmission, at);
     };
     for (const transmission of released) deliver(transmission, now);
     return (sender, later) => {
@@ -127,9 +127,9 @@ export class CourseNetwork<Packet> {
 
   /** Ends the partition and all cuts. */
   heal(now: number): void {
-    this.#sides = [this.#parts.fleet.ids];
+    this.#sides = [this.#deps.fleet.ids];
     this.#cuts.clear();
-    this.#parts.observe?.({ type: "heal", at: now });
+    this.#deps.observe?.({ type: "heal", at: now });
   }
 
   /**
@@ -143,7 +143,7 @@ export class CourseNetwork<Packet> {
   route(from: CourseAddress, packet: PeerPacket<Packet>, now: number): void {
     const { dst } = packet.message;
     if (dst !== BROADCAST) return this.#send({ from, to: dst }, packet, now);
-    for (const to of this.#parts.fleet.ids) {
+    for (const to of this.#deps.fleet.ids) {
       if (to !== from) this.#send({ from, to }, packet, now);
     }
   }
@@ -156,12 +156,12 @@ export class CourseNetwork<Packet> {
   /** Delivers the delayed messages that are due by `now`. */
   advance(now: number): void {
     for (let due = this.#inFlight.takeDue(now); due !== undefined; due = this.#inFlight.takeDue(now)) {
-      this.#arrive(due.item, now);
+      this.#deliver(due.item, now);
     }
   }
 
   #send({ from, to }: { from: CourseAddress; to: CourseAddress }, sent: PeerPacket<Packet>, now: number): void {
-    const { fleet, counts, numbers, observeMessage } = this.#parts;
+    const { fleet, counts, numbers, observeMessage } = this.#deps;
     const { type } = sent.message;
     const transmission = { id: numbers.next(), from, to, type, packet: sent.packet };
     counts.countMessage({ from, type, bytes: sent.bytes });
@@ -180,9 +180,9 @@ export class CourseNetwork<Packet> {
     if (!fleet.isRunning(to)) return this.#drop(transmission, "dead", now);
     if (this.#isSeparated(from, to)) return this.#drop(transmission, "partition", now);
     if (injected.lost) return this.#drop(transmission, "loss", now);
-    const fate = this.interceptor?.({ from, to, message: sent.message });
-    if (fate === "lose") return this.#drop(transmission, "aimed", now);
-    if (fate === "hold") {
+    const decision = this.interceptor?.({ from, to, message: sent.message });
+    if (decision === "lose") return this.#drop(transmission, "aimed", now);
+    if (decision === "hold") {
       this.#held.push({ ...transmission, sentAt: now });
       return;
     }
@@ -200,13 +200,13 @@ export class CourseNetwork<Packet> {
     const link = `${transmission.from}/${transmission.to}`;
     const earliest = mayBeOvertaken ? 0 : (this.#lastDue.get(link) ?? 0);
     const due = Math.max(now + delay, earliest);
-    if (due <= now) return this.#arrive(transmission, now);
+    if (due <= now) return this.#deliver(transmission, now);
     if (!mayBeOvertaken) this.#lastDue.set(link, due);
     this.#inFlight.add({ due, item: transmission });
   }
 
-  #arrive(transmission: Transmission<Packet>, now: number): void {
-    const { fleet, observeMessage } = this.#parts;
+  #deliver(transmission: Transmission<Packet>, now: number): void {
+    const { fleet, observeMessage } = this.#deps;
     const { id, from, to, type, packet } = transmission;
     const lost = fleet.isRunning(to) ? fleet.deliver({ type: "deliver", to, packet }, { from, to, now }) : "dead";
     if (lost !== undefined) return this.#drop(transmission, lost, now);
@@ -214,7 +214,7 @@ export class CourseNetwork<Packet> {
   }
 
   #drop(transmission: Transmission<Packet>, reason: DropReason, now: number): void {
-    const { counts, observeMessage } = this.#parts;
+    const { counts, observeMessage } = this.#deps;
     if (reason === "dead" || reason === "not-ready") counts.lostToDead++;
     if (reason === "partition") counts.lostByPartition++;
     if (reason === "loss") counts.lostByChance++;
@@ -230,6 +230,6 @@ export class CourseNetwork<Packet> {
 
   #observePartition(now: number): void {
     const oneWay = [...this.#cuts].map((link) => link.split("/")).map(([from = "", to = ""]) => ({ from, to }));
-    this.#parts.observe?.({ type: "partition", at: now, groups: this.#sides, ...(oneWay.length > 0 && { oneWay }) });
+    this.#deps.observe?.({ type: "partition", at: now, groups: this.#sides, ...(oneWay.length > 0 && { oneWay }) });
   }
 }

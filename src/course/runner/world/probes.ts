@@ -58,7 +58,7 @@ export class Probes<Packet> implements HostedMachine<Packet> {
   readonly #pending: Set<Probe>;
   readonly #byMid = new Map<string, Probe>();
   /** The leader that each replica named last. */
-  readonly #named: Map<CourseAddress, CourseAddress>;
+  readonly #reportedLeaders: Map<CourseAddress, CourseAddress>;
   readonly #endsAt: number;
   #datagrams = 0;
 
@@ -70,12 +70,12 @@ export class Probes<Packet> implements HostedMachine<Packet> {
     this.#pending = new Set(
       keys.slice(0, KEYS_MAX).map((key) => ({ ...key, due: now + SETTLE_MS, redirectedTo: undefined })),
     );
-    this.#named = new Map(fleet.ids.map((id) => [id, leader]));
+    this.#reportedLeaders = new Map(fleet.ids.map((id) => [id, leader]));
     this.#endsAt = now + PROBING_MS;
     for (const id of fleet.paused()) fleet.setPaused(id, false);
     const share = keys.length > KEYS_MAX ? `${KEYS_MAX} of ` : "";
-    const wanted = `${share}${keys.length} ${keys.length === 1 ? "key" : "keys"}`;
-    this.#annotate(`the run is over; the network is healed to read ${wanted} again`, now);
+    const keysText = `${share}${keys.length} ${keys.length === 1 ? "key" : "keys"}`;
+    this.#annotate(`the run is over; the network is healed to read ${keysText} again`, now);
   }
 
   receive(from: CourseAddress, { parsed, packet, now }: ReceivedDatagram<Packet>): void {
@@ -83,9 +83,9 @@ export class Probes<Packet> implements HostedMachine<Packet> {
     if (this.#pending.size === 0 || !fleet.isRunning(from)) return;
     if (++this.#datagrams > datagramsMax) return this.#giveUp(now);
     if (parsed.kind === "incorrect") return;
-    if (parsed.kind === "hello") return fleet.ready(from);
-    this.#named.set(from, parsed.message.leader);
-    if (parsed.kind === "answer") return this.#answer(from, parsed.message, now);
+    if (parsed.kind === "hello") return fleet.markReady(from);
+    this.#reportedLeaders.set(from, parsed.message.leader);
+    if (parsed.kind === "answer") return this.#handleAnswer(from, parsed.message, now);
     const { dst } = parsed.message;
     for (const to of fleet.listening()) {
       if (dst === BROADCAST ? to !== from : to === dst) fleet.emit({ type: "deliver", to, packet });
@@ -97,7 +97,7 @@ export class Probes<Packet> implements HostedMachine<Packet> {
   exited(replica: CourseAddress, how: string, now: number): void {
     const { fleet } = this.#parts;
     if (this.#pending.size === 0 || !fleet.isRunning(replica)) return;
-    fleet.end(replica, "died");
+    fleet.markStopped(replica, "died");
     this.#annotate(`${replica} exited after the run, which does not affect the result: ${how}`, now);
     if (fleet.running().length === 0) this.#giveUp(now);
   }
@@ -109,10 +109,10 @@ export class Probes<Packet> implements HostedMachine<Packet> {
 
   advance(now: number): void {
     if (this.#pending.size > 0 && now >= this.#endsAt) return this.#giveUp(now);
-    for (const probe of this.#pending) if (probe.due <= now) this.#ask(probe, now);
+    for (const probe of this.#pending) if (probe.due <= now) this.#sendGet(probe, now);
   }
 
-  #ask(probe: Probe, now: number): void {
+  #sendGet(probe: Probe, now: number): void {
     const { fleet } = this.#parts;
     const listening = fleet.listening();
     const to = listening.find((id) => id === probe.redirectedTo) ?? this.#likeliestLeader(listening);
@@ -128,11 +128,11 @@ export class Probes<Packet> implements HostedMachine<Packet> {
   /** The replica that most replicas name as their leader; ties are broken at random. */
   #likeliestLeader(listening: readonly CourseAddress[]): CourseAddress | undefined {
     const followers = (leader: CourseAddress): number =>
-      listening.filter((id) => this.#named.get(id) === leader).length;
+      listening.filter((id) => this.#reportedLeaders.get(id) === leader).length;
     return this.#random.shuffle(listening).toSorted((one, other) => followers(other) - followers(one))[0];
   }
 
-  #answer(replica: CourseAddress, { type, MID, leader, value }: AnswerDatagram, now: number): void {
+  #handleAnswer(replica: CourseAddress, { type, MID, leader, value }: AnswerDatagram, now: number): void {
     const probe = this.#byMid.get(MID);
     this.#byMid.delete(MID);
     if (probe === undefined || !this.#pending.has(probe)) return;

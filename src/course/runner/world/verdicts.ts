@@ -3,7 +3,7 @@ import type { CourseAddress } from "../../protocol.ts";
 import type { RunVerdict, VerdictCode } from "../result/result.ts";
 
 /** A single occurrence of a failure or warning. */
-export interface Remark {
+export interface VerdictOccurrence {
   readonly severity: "failure" | "warning";
   readonly code: VerdictCode;
   readonly replica?: CourseAddress;
@@ -19,7 +19,7 @@ export class Verdicts {
    * Records an occurrence, and returns whether it is the first for its code and replica. Repeats only increment a
    * count.
    */
-  add(remark: Remark): boolean {
+  add(remark: VerdictOccurrence): boolean {
     const kind = `${remark.code}/${remark.replica ?? ""}`;
     const earlier = this.#byKind.get(kind);
     this.#byKind.set(kind, earlier === undefined ? { ...remark, times: 1 } : { ...earlier, times: earlier.times + 1 });

@@ -8,10 +8,10 @@ import type { Clients } from "./clients.ts";
 import type { Fleet } from "./fleet.ts";
 import type { CourseNetwork } from "./network.ts";
 import type { Counts } from "./statistics.ts";
-import type { Remark } from "./verdicts.ts";
+import type { VerdictOccurrence } from "./verdicts.ts";
 
 /** The simulation state that events modify. */
-export interface Stage<Packet> {
+export interface MutableWorld<Packet> {
   readonly fleet: Fleet<Packet>;
   readonly network: CourseNetwork<Packet>;
   readonly clients: Clients<Packet>;
@@ -20,11 +20,11 @@ export interface Stage<Packet> {
   /** The leader that the last observed message named. */
   leader: CourseAddress;
   kill(replica: CourseAddress, now: number): void;
-  remark(remark: Remark): void;
+  remark(remark: VerdictOccurrence): void;
 }
 
 /** Applies one event. `order` is a seeded shuffle of the replicas, used to choose the event's targets. */
-export function applyEvent<Packet>(world: Stage<Packet>, { event, order }: ScheduledEvent, now: number): void {
+export function applyEvent<Packet>(world: MutableWorld<Packet>, { event, order }: ScheduledEvent, now: number): void {
   switch (event.type) {
     case "kill_leader":
       killTarget(world, { target: "leader", order, name: event.type }, now);
@@ -35,17 +35,20 @@ export function applyEvent<Packet>(world: Stage<Packet>, { event, order }: Sched
     case "kill":
       return killTarget(world, { target: event.replica, order, name: event.type }, now);
     case "restart":
-      return restart(world, chosen(world, event.replica, order) ?? world.fleet.killed(), now);
+      return restart(world, resolveOptionalTarget(world, event.replica, order) ?? world.fleet.killed(), now);
     case "pause":
-      return setPaused(world, chosen(world, event.replica, order) ?? [], { paused: true, now });
+      return setPaused(world, resolveOptionalTarget(world, event.replica, order) ?? [], { paused: true, now });
     case "resume":
-      return setPaused(world, chosen(world, event.replica, order) ?? world.fleet.paused(), { paused: false, now });
+      return setPaused(world, resolveOptionalTarget(world, event.replica, order) ?? world.fleet.paused(), {
+        paused: false,
+        now,
+      });
     case "part_easy":
       return partition(world, { order, keepLeader: true }, now);
     case "part_hard":
       return partition(world, { order, keepLeader: false }, now);
     case "part_oneway":
-      return cut(world, { from: event.from, to: event.to, order }, now);
+      return cutOneWay(world, { from: event.from, to: event.to, order }, now);
     case "part_end":
       return world.network.heal(now);
     default:
@@ -54,11 +57,11 @@ export function applyEvent<Packet>(world: Stage<Packet>, { event, order }: Sched
 }
 
 function killTarget<Packet>(
-  world: Stage<Packet>,
+  world: MutableWorld<Packet>,
   { target, order, name }: { target: Target; order: readonly CourseAddress[]; name: string },
   now: number,
 ): void {
-  const victim = resolve(world, target, order);
+  const victim = resolveTarget(world, target, order);
   if (victim === undefined || !world.fleet.isLiving(victim)) {
     const why =
       target === "leader" ? `the last message named "${world.leader}" as the leader` : "no such replica is running";
@@ -69,7 +72,7 @@ function killTarget<Packet>(
   world.kill(victim, now);
 }
 
-function restart<Packet>(world: Stage<Packet>, replicas: readonly CourseAddress[], now: number): void {
+function restart<Packet>(world: MutableWorld<Packet>, replicas: readonly CourseAddress[], now: number): void {
   for (const replica of replicas.filter((id) => world.fleet.killed().includes(id))) {
     world.counts.restarted++;
     world.fleet.restart(replica);
@@ -78,7 +81,7 @@ function restart<Packet>(world: Stage<Packet>, replicas: readonly CourseAddress[
 }
 
 function setPaused<Packet>(
-  world: Stage<Packet>,
+  world: MutableWorld<Packet>,
   replicas: readonly CourseAddress[],
   { paused, now }: { paused: boolean; now: number },
 ): void {
@@ -89,14 +92,14 @@ function setPaused<Packet>(
 }
 
 /** Resets the leader known to the simulator and its clients, until a replica's message names a leader again. */
-function forgetLeader<Packet>(world: Stage<Packet>): void {
+function forgetLeader<Packet>(world: MutableWorld<Packet>): void {
   world.leader = NO_LEADER;
   world.clients.forgetLeader();
 }
 
 /** Splits off a minimal majority, chosen by the seeded order. With `keepLeader`, it includes the known leader. */
 function partition<Packet>(
-  world: Stage<Packet>,
+  world: MutableWorld<Packet>,
   { order, keepLeader }: { order: readonly CourseAddress[]; keepLeader: boolean },
   now: number,
 ): void {
@@ -107,13 +110,13 @@ function partition<Packet>(
   world.network.partition([...first, ...others].slice(0, size), now);
 }
 
-function cut<Packet>(
-  world: Stage<Packet>,
+function cutOneWay<Packet>(
+  world: MutableWorld<Packet>,
   { from, to, order }: { from: Side; to: Side; order: readonly CourseAddress[] },
   now: number,
 ): void {
-  const senders = members(world, from, order);
-  const receivers = members(world, to, order);
+  const senders = resolveSide(world, from, order);
+  const receivers = resolveSide(world, to, order);
   const sendersOrRest = senders ?? order.filter((id) => !(receivers ?? []).includes(id));
   const receiversOrRest = receivers ?? order.filter((id) => !sendersOrRest.includes(id));
   const links = sendersOrRest.flatMap((sender) =>
@@ -123,28 +126,28 @@ function cut<Packet>(
 }
 
 /** Returns the replicas on one side of a one-way partition, or undefined for "others". */
-function members<Packet>(
-  world: Stage<Packet>,
+function resolveSide<Packet>(
+  world: MutableWorld<Packet>,
   side: Side,
   order: readonly CourseAddress[],
 ): CourseAddress[] | undefined {
   if (side === "others") return undefined;
-  return side.flatMap((target) => resolve(world, target, order) ?? []);
+  return side.flatMap((target) => resolveTarget(world, target, order) ?? []);
 }
 
-function chosen<Packet>(
-  world: Stage<Packet>,
+function resolveOptionalTarget<Packet>(
+  world: MutableWorld<Packet>,
   target: Target | undefined,
   order: readonly CourseAddress[],
 ): CourseAddress[] | undefined {
   if (target === undefined) return undefined;
-  const replica = resolve(world, target, order);
+  const replica = resolveTarget(world, target, order);
   return replica === undefined ? [] : [replica];
 }
 
 /** Resolves a target such as "leader" to a replica ID. Returns undefined if no replica matches. */
-function resolve<Packet>(
-  world: Stage<Packet>,
+function resolveTarget<Packet>(
+  world: MutableWorld<Packet>,
   target: Target,
   order: readonly CourseAddress[],
 ): CourseAddress | undefined {

@@ -11,13 +11,13 @@ import { nonLinearizableGets } from "../result/history.ts";
 import type { CourseOperation, RunVerdict, Statistics } from "../result/result.ts";
 import { Clients } from "./clients.ts";
 import type { Effect, ReceivedDatagram } from "./effects.ts";
-import { Fleet, type Sending } from "./fleet.ts";
+import { Fleet, type SendInfo } from "./fleet.ts";
 import type { HostedWorld, WorldObservers } from "./hosted-world.ts";
 import { CourseNetwork } from "./network.ts";
 import { Probes } from "./probes.ts";
 import { Counts } from "./statistics.ts";
-import { type Remark, Verdicts } from "./verdicts.ts";
-import { applyEvent, type Stage } from "./world-events.ts";
+import { type VerdictOccurrence, Verdicts } from "./verdicts.ts";
+import { applyEvent, type MutableWorld } from "./world-events.ts";
 
 /** The options of CourseWorld. */
 export interface CourseWorldOptions extends WorldObservers {
@@ -62,7 +62,7 @@ const ANSWERS_PER_PACKET_MAX = 50;
 const IDLE_POLL_MS = 100;
 
 /** Simulates one run. Times are in ms since the start of the run, and must never decrease between calls. */
-export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
+export class CourseWorld<Packet> implements MutableWorld<Packet>, HostedWorld<Packet> {
   readonly config: CourseConfig;
   readonly fleet: Fleet<Packet>;
   readonly network: CourseNetwork<Packet>;
@@ -116,16 +116,16 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     this.#countDeath(from);
     const text = "sent bytes that are not UTF-8; its connection was closed";
     this.remark({ severity: "failure", code: "not-utf8", replica: from, at: now, text });
-    this.fleet.end(from, "died");
+    this.fleet.markStopped(from, "died");
     this.fleet.emit({ type: "kill", replica: from });
     this.observe?.({ type: "kill", at: now, replica: from });
-    this.#finishWithoutReplicas(now);
+    this.#finishIfNoReplicaIsLeft(now);
   }
 
   exited(replica: CourseAddress, how: string, now: number): void {
     if (this.#finished || !this.fleet.isRunning(replica)) return;
     this.#countDeath(replica);
-    this.fleet.end(replica, "died");
+    this.fleet.markStopped(replica, "died");
     this.observe?.({ type: "crash", at: now, replica, detail: how });
     this.remark({
       severity: "failure",
@@ -134,7 +134,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
       at: now,
       text: `exited without being killed: ${how}`,
     });
-    this.#finishWithoutReplicas(now);
+    this.#finishIfNoReplicaIsLeft(now);
   }
 
   nextDeadline(): number {
@@ -152,7 +152,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
   }
 
   /** Records a verdict and traces its first occurrence. Hosts call it, too. */
-  remark(remark: Remark): void {
+  remark(remark: VerdictOccurrence): void {
     const isNew = this.verdicts.add(remark);
     if (!isNew || this.observe === undefined) return;
     const { at, text, replica, severity, code } = remark;
@@ -212,12 +212,12 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     }
     switch (parsed.kind) {
       case "hello":
-        return this.#hello(from, now);
+        return this.#handleHello(from, now);
       case "incorrect":
-        return this.#incorrect(from, parsed.reason, now);
+        return this.#reportInvalidMessage(from, parsed.reason, now);
       case "answer":
         this.#learnLeader(from, parsed.message.leader, now);
-        this.clients.answer(from, parsed.message, { now, bytes });
+        this.clients.handleAnswer(from, parsed.message, { now, bytes });
         return this.#limitAnswers(now);
       case "peer":
         this.#learnLeader(from, parsed.message.leader, now);
@@ -264,13 +264,13 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     } else if (event !== undefined) {
       this.#nextEvent++;
       applyEvent(this, event, now);
-      this.#finishWithoutReplicas(now);
+      this.#finishIfNoReplicaIsLeft(now);
     }
   }
 
-  #hello(from: CourseAddress, now: number): void {
+  #handleHello(from: CourseAddress, now: number): void {
     const isLate = now >= this.config.startWaitMs && !this.fleet.wasEverReady(from);
-    this.fleet.ready(from);
+    this.fleet.markReady(from);
     if (!isLate) return;
     const text = `said hello only after ${seconds(now)}, when clients had already started`;
     this.remark({ severity: "warning", code: "late-hello", replica: from, at: now, text });
@@ -291,7 +291,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
    * Handles a message to a replica that has not sent hello. The original simulator treats that replica as dead, because
    * its port is unknown. In lenient mode, the message is queued with a warning.
    */
-  #handleBeforeHello({ from, to, now }: Sending): "held" | "lost" {
+  #handleBeforeHello({ from, to, now }: SendInfo): "held" | "lost" {
     const event = `was sent a message by ${from} before it had said hello`;
     const remark = { code: "message-before-hello", replica: to, at: now } as const;
     if (!this.#strict) {
@@ -303,9 +303,9 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
       return "held";
     }
     this.#countDeath(to);
-    this.fleet.giveUp(to);
+    this.fleet.treatAsDead(to);
     this.remark({ ...remark, severity: "failure", text: `${event}, which the grader treats as a crash` });
-    this.#finishWithoutReplicas(now);
+    this.#finishIfNoReplicaIsLeft(now);
     return "lost";
   }
 
@@ -314,7 +314,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     if (this.fleet.isLiving(id)) this.counts.died++;
   }
 
-  #incorrect(from: CourseAddress, reason: string, now: number): void {
+  #reportInvalidMessage(from: CourseAddress, reason: string, now: number): void {
     this.counts.incorrect++;
     const text = `sent a message that breaks the protocol: ${reason}`;
     this.remark({ severity: "failure", code: "incorrect-message", replica: from, at: now, text });
@@ -337,7 +337,7 @@ export class CourseWorld<Packet> implements Stage<Packet>, HostedWorld<Packet> {
     this.#finish(now);
   }
 
-  #finishWithoutReplicas(now: number): void {
+  #finishIfNoReplicaIsLeft(now: number): void {
     if (this.#finished || this.fleet.living().length > 0 || this.#awaitsRestart()) return;
     this.remark({
       severity: "failure",

@@ -1,23 +1,23 @@
 // Steps that test client requests during a leader change (§8).
 import { durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { confirm, type Script, stuck } from "../attempt.ts";
+import { assume, failAsStuck, type Script } from "../attempt.ts";
 import type { Cluster } from "../cluster.ts";
 import { crash, delayUntil, trackPut } from "../staging/entries.ts";
 import { findLeader } from "../staging/leaders.ts";
 import { put, readAfterPut } from "../staging/requests.ts";
 import { settle, startServing } from "../staging/start.ts";
-import { BATCH_MS, REACTION_MS, TIMER_MS } from "../staging/times.ts";
+import { BATCH_MS, ELECTION_TIMER_MS, REACTION_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 import { isOk, type Request } from "../step-client.ts";
 
 /** How long to wait for an incorrect response. A correct replica may not respond at all. */
-const ANSWER_MS = 500;
+const ANSWER_WAIT_MS = 500;
 
 /** How often to replace the leader. An isolated leader may step down just as it is replaced, which hides the bug. */
-const REPLACEMENTS = 3;
+const LEADER_REPLACEMENTS = 3;
 
-const HOLD =
+const QUEUEING_ADVICE =
   "The protocol allows this, but the client retries immediately. Queue each request until a leader is known, and " +
   "then serve or redirect it.";
 
@@ -37,18 +37,18 @@ export const noLeader: Step = {
     const { leader, followers, key } = yield* startServing(cluster);
     cluster.kill(leader);
     cluster.connect();
-    const campaigns = cluster.traffic.count("campaigns");
+    const campaigns = cluster.traffic.startCounting("campaigns");
     const hasCampaigned = (id: CourseAddress) => campaigns(id) > 0;
-    yield* cluster.until(() => followers.every(hasCampaigned), { polling: followers, pollAfterMs: TIMER_MS });
+    yield* cluster.until(() => followers.every(hasCampaigned), { polling: followers, pollAfterMs: ELECTION_TIMER_MS });
     const candidates = followers.filter(hasCampaigned);
-    confirm(candidates.length > 0, "No follower appeared to start an election.");
+    assume(candidates.length > 0, "No follower appeared to start an election.");
     const requests = candidates.flatMap((id) => [client.put(id), client.get(id, key)]);
     cluster.describe(
       `The leader ${leader} was killed, and all replicas were disconnected. ${listText(candidates)} started an ` +
         "election, and each candidate then received a put and a get.",
     );
     yield* cluster.sleep(REACTION_MS);
-    const misled = requests.filter(({ answer }) => answer?.type === "redirect");
+    const redirected = requests.filter(({ answer }) => answer?.type === "redirect");
     cluster.heal();
     yield* put(cluster);
     cluster.describe("The network was healed. A leader was elected, and clients kept sending puts.");
@@ -57,11 +57,11 @@ export const noLeader: Step = {
     const failed = requests.filter(({ answer }) => answer?.type === "fail");
     if (failed.length > 0)
       cluster.notes.push(
-        `${failed.length} of ${requests.length} requests got "fail", which can cost points in the test configs. ${HOLD}`,
+        `${failed.length} of ${requests.length} requests got "fail", which can cost points in the test configs. ${QUEUEING_ADVICE}`,
       );
-    else if (misled.length > 0)
+    else if (redirected.length > 0)
       cluster.notes.push(
-        `${misled.length} of ${requests.length} requests were rejected before a leader existed. ${HOLD}`,
+        `${redirected.length} of ${requests.length} requests were rejected before a leader existed. ${QUEUEING_ADVICE}`,
       );
   },
 };
@@ -83,8 +83,8 @@ export const heldRequests: Step = {
     const { request, sentTo } = trackPut(cluster, leader);
     const held = [request, cluster.client.get(leader, key)];
     cluster.describe(`The leader ${leader} was cut off, and then received a put and a get.`);
-    const isRejectedAtOnce = yield* cluster.until(() => request.answer, { timeoutMs: ANSWER_MS / 5 });
-    confirm(
+    const isRejectedAtOnce = yield* cluster.until(() => request.answer, { timeoutMs: ANSWER_WAIT_MS / 5 });
+    assume(
       sentTo.size > 0 || !isRejectedAtOnce,
       `${leader} responded to the put immediately, so the put was never pending.`,
     );
@@ -114,13 +114,13 @@ export const readNewLeader: Step = {
     const { leader, followers, key } = yield* startServing(cluster);
     const last = client.put(leader, { key });
     yield* delayUntil(cluster, { leader, followers }, () => last.answer !== undefined);
-    confirm(isOk(last), `The leader ${leader} did not acknowledge the put within ${durationText(BATCH_MS)}.`);
+    assume(isOk(last), `The leader ${leader} did not acknowledge the put within ${durationText(BATCH_MS)}.`);
     crash(cluster, leader);
     cluster.describe(`The leader ${leader} was killed as it acknowledged a put, and its last messages were lost.`);
     cluster.intercept(({ from, message }) => (traffic.isFromLeader(from, message) ? "hold" : "pass"));
-    const heartbeats = traffic.count("heartbeats");
+    const heartbeats = traffic.startCounting("heartbeats");
     const successor = yield* cluster.until(() => followers.find((id) => heartbeats(id) > 0), { polling: followers });
-    confirm(successor, "No other replica appeared to become the leader.");
+    assume(successor, "No other replica appeared to become the leader.");
     const get = client.get(successor, key);
     cluster.describe(
       `${successor} was elected, and received a get for that key before its first AppendEntries was delivered.`,
@@ -128,7 +128,7 @@ export const readNewLeader: Step = {
     cluster.beginTest();
     cluster.stopIntercepting();
     yield* cluster.until(() => get.answer, { timeoutMs: BATCH_MS });
-    confirm(
+    assume(
       isOk(get) || heartbeats(...cluster.except(successor)) === 0,
       `${successor} lost leadership during the step.`,
     );
@@ -151,7 +151,7 @@ export const readOldLeader: Step = {
     const { followers, key } = yield* startServing(cluster);
     cluster.beginTest();
     yield* readOverwritten(cluster, { role: "follower", replica: followers[0], key });
-    for (let round = 0; round < REPLACEMENTS; round++) {
+    for (let round = 0; round < LEADER_REPLACEMENTS; round++) {
       yield* put(cluster, { key });
       yield* settle(cluster);
       const leader = yield* findLeader(cluster);
@@ -166,11 +166,11 @@ function* requireAnswers(cluster: Cluster, requests: readonly Request[]): Script
   const elapsedMs = cluster.clock.stopwatch();
   while (unanswered() !== undefined && elapsedMs() < cluster.timeoutMs) {
     yield* put(cluster);
-    yield* cluster.until(() => unanswered() === undefined, { timeoutMs: ANSWER_MS / 2 });
+    yield* cluster.until(() => unanswered() === undefined, { timeoutMs: ANSWER_WAIT_MS / 2 });
   }
   const dropped = unanswered();
   if (dropped !== undefined)
-    stuck(`After ${durationText(elapsedMs())}, ${dropped.to} still had not responded to the ${dropped.type}.`);
+    failAsStuck(`After ${durationText(elapsedMs())}, ${dropped.to} still had not responded to the ${dropped.type}.`);
 }
 
 /** Isolates a replica, overwrites `key` on the others, reads the key from that replica, and heals the network. */
@@ -183,6 +183,6 @@ function* readOverwritten(
   yield* put(cluster, { key, among: cluster.except(replica) });
   const get = cluster.client.get(replica, key);
   cluster.describe(`The other replicas overwrote a key, and ${replica} then received a get for that key.`);
-  yield* cluster.until(() => get.answer, { timeoutMs: ANSWER_MS });
+  yield* cluster.until(() => get.answer, { timeoutMs: ANSWER_WAIT_MS });
   cluster.heal();
 }

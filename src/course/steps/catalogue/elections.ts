@@ -1,10 +1,10 @@
 // The first steps, which need no log: the protocol, timers and elections.
 import { durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { confirm, type Script, stuck, wrong } from "../attempt.ts";
+import { assume, failAsStuck, failAsWrong, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import { type TrackedPut, track } from "../staging/entries.ts";
-import { awaitLeader, confirmAccepted, watchLeader } from "../staging/leaders.ts";
+import { awaitAcceptedLeader, awaitLeader, watchLeader } from "../staging/leaders.ts";
 import { answerText } from "../staging/requests.ts";
 import { awaitHellos, startElected } from "../staging/start.ts";
 import { REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
@@ -73,16 +73,18 @@ export const heartbeat: Step = {
     while (tenures.length < LEADERS_MAX) {
       const isDeposed = watchLeader(cluster, leader);
       yield* cluster.sleep(REACTION_MS / 2);
-      const waiting = watchHeartbeats(cluster, leader);
-      yield* cluster.until(() => waiting().length === 0 || isDeposed(), { timeoutMs: IDLE_MS });
-      if (waiting().length === 0) return;
-      const shortfall = `${leader} sent fewer than two heartbeats to ${listText(waiting())}`;
+      const neglectedFollowers = watchHeartbeats(cluster, leader);
+      yield* cluster.until(() => neglectedFollowers().length === 0 || isDeposed(), { timeoutMs: IDLE_MS });
+      if (neglectedFollowers().length === 0) return;
+      const shortfall = `${leader} sent fewer than two heartbeats to ${listText(neglectedFollowers())}`;
       if (!isDeposed())
         return yield* requireTimers(cluster, `The idle leader ${shortfall} in ${durationText(IDLE_MS)}.`);
       tenures.push(shortfall);
       leader = yield* awaitLeader(cluster);
     }
-    stuck(`${LEADERS_MAX} idle leaders in a row were interrupted by an election. Until then, ${tenures.join("; ")}.`);
+    failAsStuck(
+      `${LEADERS_MAX} idle leaders in a row were interrupted by an election. Until then, ${tenures.join("; ")}.`,
+    );
   },
 };
 
@@ -126,7 +128,7 @@ export const followerTimer: Step = {
     cluster.beginTest();
     // The last replies to the leader may be broadcasts, which look like vote requests.
     yield* cluster.sleep(ROUND_TRIP_MS);
-    const campaigns = cluster.traffic.count("campaigns");
+    const campaigns = cluster.traffic.startCounting("campaigns");
     const timeoutMs = cluster.timeoutMs / 2;
     if (yield* cluster.until(() => campaigns(...followers) > 0, { timeoutMs })) return;
     yield* requireTimers(cluster, `No idle follower started an election within ${durationText(timeoutMs)}.`);
@@ -163,21 +165,21 @@ export const stableLeader: Step = {
     const toleratedStallMs = electionMs() / 2;
     const tenures: string[] = [];
     for (let leaders = 0; tenures.length < LEADERS_MAX; leaders++) {
-      confirm(leaders < 3 * LEADERS_MAX, "The leader kept changing, but mostly because the test runner stalled.");
-      const wasDisturbed = cluster.clock.watchStalls(toleratedStallMs);
+      assume(leaders < 3 * LEADERS_MAX, "The leader kept changing, but mostly because the test runner stalled.");
+      const hasRunnerStalled = cluster.clock.watchStalls(toleratedStallMs);
       const tenureMs = cluster.clock.stopwatch();
       const isDeposed = watchLeader(cluster, leader);
       yield* cluster.until(isDeposed, { timeoutMs, polling: [leader] });
       yield* cluster.until(isDeposed, { timeoutMs });
       const tenure = `${leader} after ${durationText(tenureMs())}`;
-      const isExcused = wasDisturbed();
+      const isCausedByStall = hasRunnerStalled();
       // Idle replicas may not reveal a new leader, so ask them.
       const current = yield* awaitLeader(cluster);
       if (current === leader && !isDeposed()) return;
-      if (!isExcused) tenures.push(tenure);
+      if (!isCausedByStall) tenures.push(tenure);
       leader = current;
     }
-    stuck(`No message was lost, but each leader was replaced or started a new election: ${listText(tenures)}.`);
+    failAsStuck(`No message was lost, but each leader was replaced or started a new election: ${listText(tenures)}.`);
   },
 };
 
@@ -200,16 +202,17 @@ export const redirect: Step = {
       isOk(request) || sentTo.has(leader) || (request.answer?.type === "redirect" && request.answer.leader === leader);
     yield* cluster.until(() => puts.every((put) => put.request.answer ?? reachesLeader(put)) || isDeposed());
     yield* cluster.until(() => atLeader.answer, { timeoutMs: REACTION_MS });
-    confirm(!isDeposed(), `${leader} lost leadership during the step.`);
-    const misled = puts.find((put) => !reachesLeader(put))?.request;
-    if (misled !== undefined) stuck(`The put sent to the follower ${misled.to} got ${answerText(misled)}.`);
+    assume(!isDeposed(), `${leader} lost leadership during the step.`);
+    const misrouted = puts.find((put) => !reachesLeader(put))?.request;
+    if (misrouted !== undefined)
+      failAsStuck(`The put sent to the follower ${misrouted.to} got ${answerText(misrouted)}.`);
     if (atLeader.answer?.type !== "redirect") return;
     // A new leader may still have been busy with the entries of earlier terms.
     yield* cluster.sleep(5 * REACTION_MS);
     const again = cluster.client.put(leader);
     yield* cluster.until(() => again.answer, { timeoutMs: 5 * REACTION_MS });
-    confirm(!isDeposed(), `${leader} lost leadership during the step.`);
-    if (again.answer?.type === "redirect") stuck(`A put sent to the leader itself got ${answerText(again)}.`);
+    assume(!isDeposed(), `${leader} lost leadership during the step.`);
+    if (again.answer?.type === "redirect") failAsStuck(`A put sent to the leader itself got ${answerText(again)}.`);
   },
 };
 
@@ -227,7 +230,7 @@ export const stepDown: Step = {
     const { leader, followers } = yield* startElected(cluster);
     const heldFor = holdOneRound(cluster, leader);
     yield* cluster.until(() => heldFor.size > 0, { polling: [leader] });
-    confirm(heldFor.size > 0, `${leader} sent no messages to its followers.`);
+    assume(heldFor.size > 0, `${leader} sent no messages to its followers.`);
     cluster.describe(`The leader ${leader} was cut off, and its last messages were delayed.`);
     const successor = yield* awaitLeader(cluster, followers);
     cluster.release();
@@ -237,10 +240,11 @@ export const stepDown: Step = {
     );
     cluster.beginTest();
     yield* cluster.until(() => puts.every(({ request }) => request.answer), { timeoutMs: 2 * REACTION_MS });
-    const misled = puts
+    const staleFollowers = puts
       .filter(({ request, sentTo }) => request.answer?.leader === leader || (sentTo.has(leader) && sentTo.size === 1))
       .map(({ request }) => request.to);
-    if (misled.length > 0) stuck(`${listText(misled)} referred the put to ${leader}, which was still cut off.`);
+    if (staleFollowers.length > 0)
+      failAsStuck(`${listText(staleFollowers)} referred the put to ${leader}, which was still cut off.`);
     cluster.stopIntercepting();
     cluster.describe("The network was healed.");
     yield* awaitLeader(cluster);
@@ -261,18 +265,18 @@ export const minorityLoses: Step = {
     const { traffic } = cluster;
     const minority = (yield* startElected(cluster)).followers.slice(0, 2);
     // Votes from before the partition could legitimately elect one of the two, so check that both are still followers.
-    confirm(!minority.includes(yield* awaitLeader(cluster)), "The leader changed before the partition was created.");
-    const campaigns = traffic.count("campaigns");
+    assume(!minority.includes(yield* awaitLeader(cluster)), "The leader changed before the partition was created.");
+    const campaigns = traffic.startCounting("campaigns");
     cluster.cutOff(...minority);
     cluster.describe(`The followers ${listText(minority)} were cut off from the other three.`);
     cluster.beginTest();
-    const winner = () => minority.find((id) => campaigns(id) > 0 && traffic.of(id).ledLast);
+    const winner = () => minority.find((id) => campaigns(id) > 0 && traffic.activityOf(id).lastActedAsLeader);
     yield* cluster.until(() => winner() ?? campaigns(...minority) >= 4, { polling: minority });
     const leader = yield* cluster.until(winner, { timeoutMs: REACTION_MS });
-    confirm(campaigns(...minority) > 0, "Neither follower appeared to start an election.");
+    assume(campaigns(...minority) > 0, "Neither follower appeared to start an election.");
     if (leader === undefined) return;
-    yield* confirmAccepted(cluster, leader, minority);
-    wrong(
+    yield* awaitAcceptedLeader(cluster, leader, minority);
+    failAsWrong(
       `${leader} started an election in which it could receive at most two votes. It then acted as the leader, and ` +
         "both replicas in the minority named it as their leader.",
     );
@@ -315,15 +319,17 @@ function holdOneRound(cluster: Cluster, leader: CourseAddress): ReadonlySet<Cour
 }
 
 /** Checks that timers fire while a client request is pending. If they do, the cluster may be silent while idle. */
-function* requireTimers(cluster: Cluster, silence: string): Script {
+function* requireTimers(cluster: Cluster, observation: string): Script {
   cluster.connect();
   for (const id of cluster.running) cluster.client.put(id);
-  cluster.describe(`${silence} Then all replicas were disconnected, and each received one put.`);
+  cluster.describe(`${observation} Then all replicas were disconnected, and each received one put.`);
   yield* cluster.sleep(REACTION_MS);
-  const messages = cluster.traffic.count("messages");
+  const messages = cluster.traffic.startCounting("messages");
   if (!(yield* cluster.until(() => messages(...cluster.running) > 0))) {
     const time = durationText(cluster.timeoutMs);
-    stuck(`The replicas received no datagrams for ${time}, and sent no heartbeat, retry or vote request in that time.`);
+    failAsStuck(
+      `The replicas received no datagrams for ${time}, and sent no heartbeat, retry or vote request in that time.`,
+    );
   }
-  cluster.notes.push(`${silence} This is allowed, because the timers did fire while a client request was pending.`);
+  cluster.notes.push(`${observation} This is allowed, because the timers did fire while a client request was pending.`);
 }

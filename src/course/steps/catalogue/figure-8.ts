@@ -9,13 +9,13 @@
 // without a batch limit gets a note instead of failing to send an oversized message.
 import { listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { confirm, type Script } from "../attempt.ts";
+import { assume, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import { countAppended, crash, delayUntil, strandPuts, type TrackedPut, track } from "../staging/entries.ts";
 import { elect, findLeader } from "../staging/leaders.ts";
-import { challenge } from "../staging/repair.ts";
+import { campaignWithStaleLog } from "../staging/repair.ts";
 import { readAfterPut } from "../staging/requests.ts";
-import { type Roles, rolesUnder, settle, startServing } from "../staging/start.ts";
+import { assignRoles, type Roles, settle, startServing } from "../staging/start.ts";
 import { REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 import { isOk } from "../step-client.ts";
@@ -34,7 +34,7 @@ const GROWTH = { min: 1.25, max: 3 };
 const APPEND_BYTES_MAX = 64_000;
 
 /** The situation after (c) of the figure: S1 has sent its old entries to S3. */
-interface Spread extends Readonly<Record<"s1" | "s2" | "s5", CourseAddress>> {
+interface PhaseCState extends Readonly<Record<"s1" | "s2" | "s5", CourseAddress>> {
   readonly total: number;
   /** The stranded puts that S1 is known to have in its log. */
   readonly appended: readonly TrackedPut[];
@@ -63,12 +63,12 @@ export const figure8: Step = {
     // Maelstrom's nodes need neither a batch limit nor fast backtracking, so a longer log might only stall them.
     const entriesMax = this.protocol === "maelstrom" ? ENTRIES.first : ENTRIES.max;
     let roles: Roles = first;
-    let earlier: Spread | undefined;
+    let earlier: PhaseCState | undefined;
     for (let total = ENTRIES.first; ; ) {
-      const spread = yield* stageUntilSpread(cluster, roles, { total, key });
-      const isSplit = wasSplit(cluster, spread, earlier);
-      const growth = Math.min(GROWTH.max, entriesMax / total, APPEND_BYTES_MAX / largestLength(spread));
-      if (isSplit || !spread.canGrow || growth < GROWTH.min) return yield* finish(cluster, spread, { key, isSplit });
+      const state = yield* runPhasesAToC(cluster, roles, { total, key });
+      const isSplit = wasSplit(cluster, state, earlier);
+      const growth = Math.min(GROWTH.max, entriesMax / total, APPEND_BYTES_MAX / largestAppendLength(state));
+      if (isSplit || !state.canGrow || growth < GROWTH.min) return yield* runPhaseD(cluster, state, { key, isSplit });
       cluster.describe(
         "The old entries may all have fit into one AppendEntries request, so the step healed the network and " +
           "started over with more entries.",
@@ -77,19 +77,19 @@ export const figure8: Step = {
       cluster.heal();
       yield* readAfterPut(cluster, [{ key }]);
       yield* settle(cluster);
-      roles = rolesUnder(cluster, yield* findLeader(cluster));
-      earlier = spread;
+      roles = assignRoles(cluster, yield* findLeader(cluster));
+      earlier = state;
       total = Math.floor(total * growth);
     }
   },
 };
 
 /** Stages (a) to (c) of the figure. The first stranded put has `key`. */
-function* stageUntilSpread(
+function* runPhasesAToC(
   cluster: Cluster,
   { leader: s1, followers: [s2, ...majority] }: Roles,
   { total, key }: { total: number; key: string },
-): Script<Spread> {
+): Script<PhaseCState> {
   const stranded = yield* strandInBursts(cluster, { leader: s1, follower: s2, total, key });
 
   const s5 = yield* electWithoutReplicating(cluster, majority);
@@ -104,7 +104,7 @@ function* stageUntilSpread(
   cluster.stopIntercepting();
   yield* elect(cluster, s1, [s2, s3]);
   cluster.beginTest();
-  yield* spreadOldEntries(cluster, { leader: s1, follower: s3, stranded, key });
+  yield* replicateOldEntries(cluster, { leader: s1, follower: s3, stranded, key });
   cluster.describe(`${s1} was elected again, and sent its old entries to ${s3}.`);
   const canGrow = countAppended(stranded) === stranded.length || !cluster.traffic.showsValues;
   const isComplete = appended.length === stranded.length;
@@ -136,9 +136,9 @@ function* strandInBursts(
 }
 
 /** Stages (d) of the figure, which a correct leader may have turned into (e). */
-function* finish(
+function* runPhaseD(
   cluster: Cluster,
-  { s1, s2, s5, total, isComplete }: Spread,
+  { s1, s2, s5, total, isComplete }: PhaseCState,
   { key, isSplit }: { key: string; isSplit: boolean },
 ): Script {
   crash(cluster, s1);
@@ -146,11 +146,11 @@ function* finish(
   cluster.describe(`Then ${s1} and ${s2} were killed.`);
   // A new leader may delay a get for a long time if it cannot tell whether the old leader acknowledged the key's put.
   cluster.timeoutMs *= 2;
-  const hasWon = yield* challenge(cluster, s5, [{ key }]);
+  const hasWon = yield* campaignWithStaleLog(cluster, s5, [{ key }]);
   if (hasWon || isSplit) return;
   // On a busy machine, a leader may step down in the middle of a long burst.
   const isWorthRetry = total > ENTRIES.first && !isComplete && cluster.attempt < 3;
-  confirm(!isWorthRetry, `The tester could not confirm that ${s1} appended all ${total} puts.`);
+  assume(!isWorthRetry, `The tester could not confirm that ${s1} appended all ${total} puts.`);
   cluster.notes.push(
     "The rule may be untested: the old entries may have been sent in the same AppendEntries request as a new " +
       "entry. In that case, the last candidate loses whether or not you implement the rule, as in Figure 8 (e).",
@@ -158,21 +158,21 @@ function* finish(
 }
 
 /** Whether the old entries are known to span several appends, so that the first had no entry from the new term. */
-function wasSplit({ traffic }: Cluster, spread: Spread, earlier: Spread | undefined): boolean {
+function wasSplit({ traffic }: Cluster, state: PhaseCState, earlier: PhaseCState | undefined): boolean {
   if (traffic.showsValues) {
-    const [first, last] = [spread.appended[0], spread.appended.at(-1)];
+    const [first, last] = [state.appended[0], state.appended.at(-1)];
     if (first === undefined || last === undefined) return false;
-    const withFirst = spread.appends.filter((text) => containsValue(text, first.request.value));
+    const withFirst = state.appends.filter((text) => containsValue(text, first.request.value));
     return withFirst.length > 0 && !withFirst.some((text) => containsValue(text, last.request.value));
   }
   // The entries are encoded, so compare sizes: appends have reached the batch limit if they did not grow in proportion
   // to the number of entries. The single large value is excluded, because its size is constant.
   if (earlier === undefined) return false;
-  const [before, now] = [largestLength(earlier), largestLength(spread)];
-  return now < Math.max(1.1 * before, (spread.total / earlier.total) * (before - 2 * LARGE_VALUE_LENGTH));
+  const [before, now] = [largestAppendLength(earlier), largestAppendLength(state)];
+  return now < Math.max(1.1 * before, (state.total / earlier.total) * (before - 2 * LARGE_VALUE_LENGTH));
 }
 
-function largestLength({ appends }: Spread): number {
+function largestAppendLength({ appends }: PhaseCState): number {
   return appends.reduce((largest, { length }) => Math.max(largest, length), 0);
 }
 
@@ -182,14 +182,14 @@ function* electWithoutReplicating(cluster: Cluster, among: Group): Script<Course
   cluster.intercept(({ from, message }) =>
     among.includes(from) && traffic.isFromLeader(from, message) ? "lose" : "pass",
   );
-  const heartbeats = traffic.count("heartbeats");
+  const heartbeats = traffic.startCounting("heartbeats");
   const leader = yield* cluster.until(() => among.find((id) => heartbeats(id) > 0), { polling: among });
-  confirm(leader, `None of ${listText(among)} appeared to become the leader.`);
+  assume(leader, `None of ${listText(among)} appeared to become the leader.`);
   return leader;
 }
 
 /** Lets the leader replicate its old entries, and gives it the chance to report the put of `key` as committed. */
-function* spreadOldEntries(
+function* replicateOldEntries(
   cluster: Cluster,
   situation: { leader: CourseAddress; follower: CourseAddress; stranded: readonly TrackedPut[]; key: string },
 ): Script {
@@ -197,11 +197,12 @@ function* spreadOldEntries(
   const resent = stranded.map(({ request }) => cluster.traffic.track(leader, request.value));
   const isAcknowledged = () => stranded.some(({ request }) => request.key === key && isOk(request));
   const isSent = () => resent.some((sentTo) => sentTo.has(follower));
-  const spreading = () => cluster.until(() => isAcknowledged() || isSent(), { timeoutMs: cluster.timeoutMs / 2 });
+  const awaitReplication = () =>
+    cluster.until(() => isAcknowledged() || isSent(), { timeoutMs: cluster.timeoutMs / 2 });
   // Some leaders repair a log only when they have a new entry. That is case (e) of the figure.
-  if (!(yield* spreading())) cluster.client.put(leader);
-  const hasSpread = yield* spreading();
-  confirm(hasSpread, `The tester could not find the old entries in any message from ${leader} to ${follower}.`);
+  if (!(yield* awaitReplication())) cluster.client.put(leader);
+  const wasReplicated = yield* awaitReplication();
+  assume(wasReplicated, `The tester could not find the old entries in any message from ${leader} to ${follower}.`);
   const link = { leader, followers: [follower] };
   if (yield* delayUntil(cluster, link, isAcknowledged)) return;
   // The get comes last, because it may become an entry of the new term.

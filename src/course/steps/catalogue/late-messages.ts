@@ -1,13 +1,13 @@
 // Steps in which an AppendEntries request or reply arrives after newer messages (§5.3, §5.5).
 import { listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { confirm, type Script, wrong } from "../attempt.ts";
+import { assume, failAsWrong, type Script } from "../attempt.ts";
 import type { Cluster } from "../cluster.ts";
 import { awaitSent, crash, delayUntil, strandPuts, trackPut } from "../staging/entries.ts";
 import { findLeader } from "../staging/leaders.ts";
 import { repairAndElect } from "../staging/repair.ts";
 import { put, readAfterPut } from "../staging/requests.ts";
-import { type Roles, rolesUnder, settle, startServing } from "../staging/start.ts";
+import { assignRoles, type Roles, settle, startServing } from "../staging/start.ts";
 import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 import { isOk } from "../step-client.ts";
@@ -37,11 +37,11 @@ export const lateAppend: Step = {
     const appends = cluster.release();
     cluster.stopIntercepting();
     yield* cluster.until(() => earlier.request.answer, { timeoutMs: BATCH_MS });
-    confirm(isOk(earlier.request), `The leader ${leader} did not acknowledge the first put.`);
+    assume(isOk(earlier.request), `The leader ${leader} did not acknowledge the first put.`);
     // The followers must not learn that the second put is committed, or their stores would keep it.
     const last = cluster.client.put(leader, { key });
     yield* delayUntil(cluster, { leader, followers }, () => last.answer !== undefined);
-    confirm(isOk(last), `The leader ${leader} did not acknowledge the second put.`);
+    assume(isOk(last), `The leader ${leader} did not acknowledge the second put.`);
     appends.repeatFrom(leader);
     crash(cluster, leader);
     cluster.describe(
@@ -71,7 +71,7 @@ export const lateReply: Step = {
     cluster.describe("Normal message delivery resumed.");
     yield* put(cluster);
     yield* settle(cluster);
-    yield* replyFromEarlierTerm(cluster, rolesUnder(cluster, yield* findLeader(cluster)));
+    yield* replyFromEarlierTerm(cluster, assignRoles(cluster, yield* findLeader(cluster)));
   },
 };
 
@@ -85,7 +85,7 @@ function* replyToEarlierAppend(cluster: Cluster, { leader }: Roles): Script {
     return "hold";
   });
   yield* awaitSent(cluster, earlier);
-  confirm(yield* cluster.until(() => replied.size >= 2, { timeoutMs: BATCH_MS }), "Fewer than two followers replied.");
+  assume(yield* cluster.until(() => replied.size >= 2, { timeoutMs: BATCH_MS }), "Fewer than two followers replied.");
   yield* cluster.sleep(ROUND_TRIP_MS);
 
   cluster.intercept(({ from, to }) => (from === leader || to === leader ? "lose" : "pass"));
@@ -101,8 +101,8 @@ function* replyToEarlierAppend(cluster: Cluster, { leader }: Roles): Script {
   yield* cluster.until(() => last.sentTo.size > 0 || last.request.answer, { timeoutMs: BATCH_MS });
   for (const id of [...replied, ...replied]) replies.repeatFrom(id);
   if (yield* cluster.until(() => isOk(last.request), { timeoutMs: 2 * REACTION_MS }))
-    wrong(`The second put got "ok", although only ${leader} could have stored it.`);
-  confirm(last.sentTo.size > 0, `The tester could not find the second put in any message from ${leader}.`);
+    failAsWrong(`The second put got "ok", although only ${leader} could have stored it.`);
+  assume(last.sentTo.size > 0, `The tester could not find the second put in any message from ${leader}.`);
 }
 
 /**
@@ -110,11 +110,11 @@ function* replyToEarlierAppend(cluster: Cluster, { leader }: Roles): Script {
  * counting that stale reply and one other follower would wrongly commit a new entry at one of those indexes.
  */
 function* replyFromEarlierTerm(cluster: Cluster, { leader, followers }: Roles): Script {
-  const [late, ...majority] = followers;
-  const stranded = yield* strandPuts(cluster, { leader, follower: late, total: STRANDED_PUTS });
+  const [lateFollower, ...majority] = followers;
+  const stranded = yield* strandPuts(cluster, { leader, follower: lateFollower, total: STRANDED_PUTS });
   let isHeld = false;
   cluster.intercept(({ from, to }) => {
-    if (from !== late || to !== leader || !stranded.at(-1)?.sentTo.has(late)) return "pass";
+    if (from !== lateFollower || to !== leader || !stranded.at(-1)?.sentTo.has(lateFollower)) return "pass";
     isHeld = true;
     return "hold";
   });
@@ -126,31 +126,31 @@ function* replyFromEarlierTerm(cluster: Cluster, { leader, followers }: Roles): 
   }
   yield* cluster.sleep(2 * ROUND_TRIP_MS);
   cluster.intercept(() => "pass");
-  cluster.kill(late);
-  cluster.describe(`The last replies from ${late} were delayed, and it was killed.`);
+  cluster.kill(lateFollower);
+  cluster.describe(`The last replies from ${lateFollower} were delayed, and it was killed.`);
 
   // Keep the old leader from campaigning with its longer log, or this step would depend on the rule of `older-log`.
   cluster.pause([leader]);
   yield* put(cluster, { among: majority });
   const successor = yield* findLeader(cluster, majority);
-  const repairing = cluster.except(cluster.random.pick(cluster.except(leader, successor)));
-  cluster.connect(repairing);
+  const repairQuorum = cluster.except(cluster.random.pick(cluster.except(leader, successor)));
+  cluster.connect(repairQuorum);
   cluster.resume([leader]);
-  yield* repairAndElect(cluster, leader, repairing);
+  yield* repairAndElect(cluster, leader, repairQuorum);
   cluster.heal();
   yield* put(cluster);
-  confirm((yield* findLeader(cluster)) === leader, `${leader} lost leadership during the step.`);
+  assume((yield* findLeader(cluster)) === leader, `${leader} lost leadership during the step.`);
   cluster.describe(`The other three elected ${successor}. Later, ${leader} got their entries, and was elected again.`);
 
   const follower = cluster.random.pick(cluster.except(leader));
-  cluster.connect([leader, follower], [leader, late]);
+  cluster.connect([leader, follower], [leader, lateFollower]);
   const { request, sentTo } = trackPut(cluster, leader);
   yield* cluster.until(() => sentTo.has(follower) || request.answer, { timeoutMs: BATCH_MS });
   cluster.release();
   cluster.describe(
-    `${leader} could reach only ${follower}, and received a put. Then the replies from ${late} arrived.`,
+    `${leader} could reach only ${follower}, and received a put. Then the replies from ${lateFollower} arrived.`,
   );
   if (yield* cluster.until(() => isOk(request), { timeoutMs: 2 * REACTION_MS }))
-    wrong(`The put got "ok", although only ${leader} and ${follower} could have stored it.`);
-  confirm(sentTo.has(follower), `The tester could not find the last put in any message from ${leader} to ${follower}.`);
+    failAsWrong(`The put got "ok", although only ${leader} and ${follower} could have stored it.`);
+  assume(sentTo.has(follower), `The tester could not find the last put in any message from ${leader} to ${follower}.`);
 }

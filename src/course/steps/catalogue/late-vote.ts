@@ -5,9 +5,9 @@
 // The candidate's next election then has a higher term than any vote that it was granted before.
 import { listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { confirm, type Script, wrong } from "../attempt.ts";
+import { assume, failAsWrong, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
-import { awaitCampaign, awaitLeader, confirmAccepted } from "../staging/leaders.ts";
+import { awaitAcceptedLeader, awaitCampaign, awaitLeader } from "../staging/leaders.ts";
 import { startElected } from "../staging/start.ts";
 import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
@@ -36,7 +36,7 @@ export const lateVote: Step = {
     const partner = cluster.random.pick(voters.filter((id) => id !== successor));
     yield* deliverOldVotes(cluster, candidate, partner);
     // Check that the partner is a follower too, so that it has no votes from before the partition.
-    confirm((yield* awaitLeader(cluster, voters)) !== partner, "The leader changed before the partition was created.");
+    assume((yield* awaitLeader(cluster, voters)) !== partner, "The leader changed before the partition was created.");
     yield* repeatVotes(cluster, [candidate, partner]);
   },
 };
@@ -56,7 +56,7 @@ function* holdVotes(cluster: Cluster, candidate: CourseAddress, voters: Group): 
   for (let term = 0; term < 2; term++) yield* awaitCampaign(cluster, candidate);
   cluster.resume(voters);
   yield* cluster.until(() => heldFrom.size === voters.length, { timeoutMs: BATCH_MS });
-  confirm(heldFrom.size >= 2, `Fewer than two replicas replied to ${candidate}.`);
+  assume(heldFrom.size >= 2, `Fewer than two replicas replied to ${candidate}.`);
   yield* cluster.sleep(ROUND_TRIP_MS);
 }
 
@@ -69,34 +69,34 @@ function* electAnother(cluster: Cluster, candidate: CourseAddress, voters: Group
   cluster.heal();
   cluster.resume([candidate]);
   const leader = yield* awaitLeader(cluster);
-  confirm(leader !== candidate, `${candidate} won a later election.`);
+  assume(leader !== candidate, `${candidate} won a later election.`);
   // New votes could legitimately elect the candidate, so check that it is still a follower.
-  confirm((yield* awaitLeader(cluster)) === leader, "The leader changed before the partition was created.");
+  assume((yield* awaitLeader(cluster)) === leader, "The leader changed before the partition was created.");
   return leader;
 }
 
 /** Isolates the candidate, and delivers the delayed votes during its next election. */
 function* deliverOldVotes(cluster: Cluster, candidate: CourseAddress, partner: CourseAddress): Script {
-  const hasWon = () => cluster.traffic.of(candidate).ledLast;
+  const hasWon = () => cluster.traffic.activityOf(candidate).lastActedAsLeader;
   cluster.intercept(({ from, to }) => (from === candidate || to === candidate ? "lose" : "pass"));
   yield* cluster.sleep(ROUND_TRIP_MS);
   yield* awaitCampaign(cluster, candidate);
-  confirm(!hasWon(), `${candidate} appeared to be the leader before the delayed replies arrived.`);
+  assume(!hasWon(), `${candidate} appeared to be the leader before the delayed replies arrived.`);
   cluster.release();
   cluster.describe(`${candidate} was cut off, and started a new election. Only the delayed replies reached it.`);
   cluster.beginTest();
   if (!(yield* cluster.until(hasWon, { timeoutMs: REACTION_MS }))) return;
   cluster.cutOff(candidate, partner);
   cluster.stopIntercepting();
-  yield* confirmAccepted(cluster, candidate, [candidate, partner]);
-  wrong(`${candidate} acted as the leader, although all votes but its own were from an earlier election.`);
+  yield* awaitAcceptedLeader(cluster, candidate, [candidate, partner]);
+  failAsWrong(`${candidate} acted as the leader, although all votes but its own were from an earlier election.`);
 }
 
 /** Cuts two followers off, and delivers each message between them three times. */
 function* repeatVotes(cluster: Cluster, pair: Group): Script {
   const { traffic } = cluster;
-  const campaigns = traffic.count("campaigns");
-  const winner = () => pair.find((id) => campaigns(id) > 0 && traffic.of(id).ledLast);
+  const campaigns = traffic.startCounting("campaigns");
+  const winner = () => pair.find((id) => campaigns(id) > 0 && traffic.activityOf(id).lastActedAsLeader);
   cluster.cutOff(...pair);
   cluster.intercept(({ from }) => (pair.includes(from) ? "hold" : "pass"));
   cluster.describe(
@@ -110,9 +110,9 @@ function* repeatVotes(cluster: Cluster, pair: Group): Script {
   };
   yield* cluster.until(() => deliverThrice() ?? campaigns(...pair) >= 4, { polling: pair });
   const leader = yield* cluster.until(deliverThrice, { timeoutMs: REACTION_MS });
-  confirm(campaigns(...pair) > 0, "Neither follower appeared to start an election.");
+  assume(campaigns(...pair) > 0, "Neither follower appeared to start an election.");
   if (leader === undefined) return;
   cluster.stopIntercepting();
-  yield* confirmAccepted(cluster, leader, pair);
-  wrong(`${leader} acted as the leader, although only one other replica could have voted for it.`);
+  yield* awaitAcceptedLeader(cluster, leader, pair);
+  failAsWrong(`${leader} acted as the leader, although only one other replica could have voted for it.`);
 }

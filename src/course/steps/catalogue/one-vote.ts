@@ -5,10 +5,10 @@
 // second candidate wins only if a replica votes twice. The two leaders then give a client inconsistent responses.
 import { listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { confirm, type Script } from "../attempt.ts";
+import { assume, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import { startServing } from "../staging/start.ts";
-import { BATCH_MS, REACTION_MS, ROUND_TRIP_MS, TIMER_MS } from "../staging/times.ts";
+import { BATCH_MS, ELECTION_TIMER_MS, REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 
 /** The candidates in the order of their timeouts, the other two followers, and the old leader. */
@@ -46,7 +46,7 @@ export const oneVote: Step = {
     );
     yield* putThenGet(cluster, { key, writer: first, reader: second });
     yield* putThenGet(cluster, { key, writer: second, reader: first });
-    confirm(
+    assume(
       false,
       "No client received an incorrect response, so the two leaders may have had different terms. Compare their " +
         "terms in the logs.",
@@ -70,27 +70,27 @@ function* holdTwoCampaigns(cluster: Cluster, old: CourseAddress): Script<Electio
     if (to !== old && firstOnLink.get(link) !== text) changedRequest.add(from);
     return "hold";
   });
-  const campaigns = cluster.traffic.count("campaigns");
+  const campaigns = cluster.traffic.startCounting("campaigns");
   const nextCandidate = (earlier?: CourseAddress) => () => followers.find((id) => id !== earlier && campaigns(id) > 0);
-  const waiting = { polling: followers.slice(0, 2), pollAfterMs: TIMER_MS };
-  const first = yield* cluster.until(nextCandidate(), waiting);
-  confirm(first, "No follower appeared to start an election.");
-  const second = yield* cluster.until(nextCandidate(first), { ...waiting, pollAfterMs: REACTION_MS });
-  confirm(second, "No second follower appeared to start an election.");
+  const waitOptions = { polling: followers.slice(0, 2), pollAfterMs: ELECTION_TIMER_MS };
+  const first = yield* cluster.until(nextCandidate(), waitOptions);
+  assume(first, "No follower appeared to start an election.");
+  const second = yield* cluster.until(nextCandidate(first), { ...waitOptions, pollAfterMs: REACTION_MS });
+  assume(second, "No second follower appeared to start an election.");
   const hasAskedAll = () => cluster.except(second).every((id) => firstOnLink.has(`${second}/${id}`));
   yield* cluster.until(hasAskedAll, { timeoutMs: ROUND_TRIP_MS });
   // A candidate that repeats the same request is still in the same term.
-  confirm(campaigns(first) === 1 || !changedRequest.has(first), `${first} timed out twice before any other replica.`);
+  assume(campaigns(first) === 1 || !changedRequest.has(first), `${first} timed out twice before any other replica.`);
   const voters = cluster.except(old, first, second);
-  confirm(campaigns(...voters) === 0, "A third replica timed out at the same moment.");
+  assume(campaigns(...voters) === 0, "A third replica timed out at the same moment.");
   return { first, second, voters, old };
 }
 
 /** Releases the held requests, and returns how many candidates win: one or two. The old leader is killed. */
 function* countWinners(cluster: Cluster, { first, second, voters, old }: Election): Script<number> {
   const { traffic } = cluster;
-  const hasWon = (id: CourseAddress) => traffic.of(id).ledLast;
-  const [messages, campaigns] = [traffic.count("messages"), traffic.count("campaigns")];
+  const hasWon = (id: CourseAddress) => traffic.activityOf(id).lastActedAsLeader;
+  const [messages, campaigns] = [traffic.startCounting("messages"), traffic.startCounting("campaigns")];
   cluster.connect([first, second, ...voters], [second, old]);
   // With pre-vote, both candidates now send their real vote requests. The second candidate must receive the first one's
   // pre-vote reply, but not its real request. The second candidate's real request is delayed, and delivered just before
@@ -104,8 +104,8 @@ function* countWinners(cluster: Cluster, { first, second, voters, old }: Electio
   yield* cluster.until(() => voters.some((id) => messages(id) > 0), { timeoutMs: REACTION_MS });
   const isInTerm = campaigns(first, second) === 0;
   yield* cluster.until(() => hasWon(first) || campaigns(...voters) > 0, { timeoutMs: REACTION_MS });
-  confirm(hasWon(first) || campaigns(...voters) === 0, "A third replica timed out before that election had ended.");
-  confirm(isInTerm && hasWon(first), `${first} did not win before the next timeout.`);
+  assume(hasWon(first) || campaigns(...voters) === 0, "A third replica timed out before that election had ended.");
+  assume(isInTerm && hasWon(first), `${first} did not win before the next timeout.`);
   yield* cluster.sleep(ROUND_TRIP_MS);
 
   cluster.kill(old);
@@ -114,7 +114,7 @@ function* countWinners(cluster: Cluster, { first, second, voters, old }: Electio
   if (hasWon(second)) return 2;
   requests.repeatFrom(second);
   cluster.describe(`After the winner's first heartbeat, the voters received the vote request from ${second} again.`);
-  const laterCampaigns = traffic.count("campaigns");
+  const laterCampaigns = traffic.startCounting("campaigns");
   yield* cluster.until(() => hasWon(second) || laterCampaigns(second) > 0, { timeoutMs: REACTION_MS });
   return hasWon(second) ? 2 : 1;
 }

@@ -1,7 +1,7 @@
 // The steps in which a leader repairs the log of a follower (§5.3).
 import { durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { confirm, type Script } from "../attempt.ts";
+import { assume, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import { awaitSent, countAppended, strandPuts, trackPut } from "../staging/entries.ts";
 import { findLeader } from "../staging/leaders.ts";
@@ -31,21 +31,21 @@ export const catchUp: Step = {
   lesson: "log-repair",
   *run(cluster) {
     const { followers, key } = yield* startServing(cluster);
-    const [lagging, absent] = followers;
-    const among = cluster.except(lagging, absent);
+    const [lagging, isolated] = followers;
+    const among = cluster.except(lagging, isolated);
     cluster.connect(among);
-    cluster.describe(`The followers ${lagging} and ${absent} were cut off.`);
+    cluster.describe(`The followers ${lagging} and ${isolated} were cut off.`);
     const puts = [yield* put(cluster, { key, among }), ...(yield* putSeveral(cluster, 4, among))];
     cluster.describe("The other replicas acknowledged five puts.");
     const leader = yield* findLeader(cluster, among);
     // Keep the old leader as a voter. It has no entries from the next term, so it votes even for a log with a gap.
-    const majority = cluster.except(leader, absent);
+    const majority = cluster.except(leader, isolated);
     cluster.connect(majority);
     cluster.describe(
       `The leader ${leader} was cut off, and ${lagging} was reconnected. Every majority now needed ${lagging}.`,
     );
     cluster.beginTest();
-    yield* readAt(cluster, { replica: lagging, majority, puts });
+    yield* electAndRead(cluster, { replica: lagging, majority, puts });
   },
 };
 
@@ -125,43 +125,45 @@ export const conflict: Step = {
   stricter: "The grader detects an incorrect log only if that replica happens to become the leader later.",
   lesson: "log-repair",
   *run(cluster) {
-    const { leader: old, followers, key, otherKey } = yield* startServing(cluster);
+    const { leader: oldLeader, followers, key, otherKey } = yield* startServing(cluster);
     const [follower, ...among] = followers;
-    const stranded = yield* strandPuts(cluster, { leader: old, follower, total: 3, key: otherKey });
+    const stranded = yield* strandPuts(cluster, { leader: oldLeader, follower, total: 3, key: otherKey });
     // More puts than the old leader has, so that the step doesn't depend on the rule of older-log.
     const puts = [yield* put(cluster, { key, among }), ...(yield* putSeveral(cluster, 5, among))];
     const leader = yield* findLeader(cluster, among);
     cluster.describe(`The other three elected ${leader}, and acknowledged six puts.`);
     // This leader's nextIndex is exactly where the logs diverge. Force a new leader, which must search for that index.
     const others = among.filter((id) => id !== leader);
-    cluster.connect([old, ...others]);
+    cluster.connect([oldLeader, ...others]);
     cluster.describe(
-      `${leader} was cut off, and ${old} was connected to ${listText(others)}, which needed it for a majority.`,
+      `${leader} was cut off, and ${oldLeader} was connected to ${listText(others)}, which needed it for a majority.`,
     );
     cluster.beginTest();
     const hasEntries = countAppended(stranded) > 0;
-    yield* readAt(cluster, { replica: old, majority: [old, ...others], puts });
-    confirm(hasEntries, `The tester could not find a put in any message from ${old} while it was cut off.`);
+    yield* electAndRead(cluster, { replica: oldLeader, majority: [oldLeader, ...others], puts });
+    assume(hasEntries, `The tester could not find a put in any message from ${oldLeader} while it was cut off.`);
     const [get] = yield* read(cluster, [{ key: otherKey }]);
-    const shown = stranded.find(({ request }) => request.value === get?.answer?.value);
-    if (shown === undefined) return;
+    const returnedPut = stranded.find(({ request }) => request.value === get?.answer?.value);
+    if (returnedPut === undefined) return;
     // This is correct only if the put was proposed again, in which case the other replicas have it too.
-    cluster.kill(old);
+    cluster.kill(oldLeader);
     cluster.heal();
-    cluster.describe(`${old} returned the value of a put that it received while it was cut off. It was then killed.`);
-    yield* readAfterPut(cluster, [shown.request]);
+    cluster.describe(
+      `${oldLeader} returned the value of a put that it received while it was cut off. It was then killed.`,
+    );
+    yield* readAfterPut(cluster, [returnedPut.request]);
   },
 };
 
 /** Commits a put on a `majority` that includes `replica`, makes that replica the leader, and reads the keys from it. */
-function* readAt(
+function* electAndRead(
   cluster: Cluster,
   { replica, majority, puts }: { replica: CourseAddress; majority: Group; puts: readonly Request[] },
 ): Script {
   yield* repairAndElect(cluster, replica, majority);
   cluster.describe(`Another put was acknowledged. A client then read the keys, with ${replica} as the leader.`);
   const gets = yield* readAfterPut(cluster, puts);
-  confirm(areServedBy(replica, gets), `${replica} was replaced before it had answered the gets.`);
+  assume(areServedBy(replica, gets), `${replica} was replaced before it had answered the gets.`);
 }
 
 /** Sends one put, and drops its first appends or their replies. The put must complete without any further request. */
@@ -172,14 +174,14 @@ function* putThroughOutage(cluster: Cluster, lost: "appends" | "replies"): Scrip
   const { request, sentTo } = tracked;
   const silenced = new Set<CourseAddress>();
   cluster.intercept(({ from, to }) => {
-    const [near, follower] = lost === "appends" ? [from, to] : [to, from];
-    if (near !== leader || !sentTo.has(follower)) return "pass";
+    const [leaderEnd, follower] = lost === "appends" ? [from, to] : [to, from];
+    if (leaderEnd !== leader || !sentTo.has(follower)) return "pass";
     silenced.add(follower);
     return "lose";
   });
   yield* awaitSent(cluster, tracked);
   const isLost = yield* cluster.until(() => silenced.size === sentTo.size, { timeoutMs: BATCH_MS });
-  confirm(isLost, "Not every follower replied to the AppendEntries request.");
+  assume(isLost, "Not every follower replied to the AppendEntries request.");
   yield* cluster.sleep(ROUND_TRIP_MS);
   cluster.stopIntercepting();
   cluster.describe(
@@ -193,14 +195,14 @@ function* putThroughOutage(cluster: Cluster, lost: "appends" | "replies"): Scrip
 function* putMany(cluster: Cluster, among: Group): Script<Request[]> {
   const elapsedMs = cluster.clock.stopwatch();
   const puts: Request[] = [];
-  let length = CONCURRENT_PUTS.usual;
+  let batchSize = CONCURRENT_PUTS.usual;
   while (puts.length < MANY_PUTS) {
     const progress = `Only ${puts.length} puts were acknowledged in ${durationText(elapsedMs())}.`;
-    confirm(elapsedMs() < 2 * cluster.timeoutMs, progress);
+    assume(elapsedMs() < 2 * cluster.timeoutMs, progress);
     const leader = yield* findLeader(cluster, among);
-    const batch = Array.from({ length }, () => cluster.client.put(leader));
+    const batch = Array.from({ length: batchSize }, () => cluster.client.put(leader));
     const isPrompt = yield* cluster.until(() => batch.some(isOk), { timeoutMs: REACTION_MS });
-    length = isPrompt ? CONCURRENT_PUTS.usual : CONCURRENT_PUTS.batching;
+    batchSize = isPrompt ? CONCURRENT_PUTS.usual : CONCURRENT_PUTS.batching;
     yield* cluster.until(() => batch.every(isOk), { timeoutMs: 2 * REACTION_MS });
     if (!batch.every(isOk)) puts.push(yield* put(cluster, { among }));
     puts.push(...batch.filter(isOk));

@@ -1,6 +1,6 @@
 // Steps that progress from a key-value store on the leader to a log that is replicated on a majority.
 import { listText } from "../../../lab/explain/index.ts";
-import { confirm, wrong } from "../attempt.ts";
+import { assume, failAsWrong } from "../attempt.ts";
 import { trackPut } from "../staging/entries.ts";
 import { assumeSameLeader, findLeader } from "../staging/leaders.ts";
 import { put, putSeveral, read, readAfterPut, requireAnswer } from "../staging/requests.ts";
@@ -63,8 +63,8 @@ export const minorityWaits: Step = {
     cluster.beginTest();
     yield* cluster.until(() => puts.some(isOk) || sentTo.has(follower), { timeoutMs: BATCH_MS });
     if (yield* cluster.until(() => puts.some(isOk), { timeoutMs: RECOUNT_MS }))
-      wrong(`A put got "ok", although at most two of the five replicas could have stored it.`);
-    confirm(
+      failAsWrong(`A put got "ok", although at most two of the five replicas could have stored it.`);
+    assume(
       sentTo.has(follower),
       `The tester could not find the first put in any message from ${leader} to ${follower}.`,
     );

@@ -1,9 +1,9 @@
 // Steps that test the election restriction, without which an election can lose an acknowledged put (§5.4.1).
 import { count } from "../../../lab/explain/index.ts";
-import { confirm } from "../attempt.ts";
+import { assume } from "../attempt.ts";
 import { countAppended, strandPuts } from "../staging/entries.ts";
 import { findLeader } from "../staging/leaders.ts";
-import { challenge } from "../staging/repair.ts";
+import { campaignWithStaleLog } from "../staging/repair.ts";
 import { put, putSeveral } from "../staging/requests.ts";
 import { settle, startServing } from "../staging/start.ts";
 import { BATCH_MS } from "../staging/times.ts";
@@ -30,7 +30,7 @@ export const shorterLog: Step = {
     const leader = yield* findLeader(cluster, among);
     cluster.kill(leader);
     cluster.describe(`The other replicas acknowledged three puts. Then the leader ${leader} was killed.`);
-    yield* challenge(cluster, lagging, puts);
+    yield* campaignWithStaleLog(cluster, lagging, puts);
   },
 };
 
@@ -48,23 +48,25 @@ export const olderLog: Step = {
   lesson: "log-repair",
   *run(cluster) {
     const { client, traffic } = cluster;
-    const { leader: old, followers, key } = yield* startServing(cluster);
+    const { leader: oldLeader, followers, key } = yield* startServing(cluster);
     const [follower, ...majority] = followers;
-    const stranded = yield* strandPuts(cluster, { leader: old, follower, total: 30 });
-    const earlier = client.requests.length;
-    const campaigns = traffic.count("campaigns");
+    const stranded = yield* strandPuts(cluster, { leader: oldLeader, follower, total: 30 });
+    const earlierRequests = client.requests.length;
+    const campaigns = traffic.startCounting("campaigns");
     yield* cluster.until(() => traffic.latestLeader(majority), { timeoutMs: BATCH_MS });
     const acknowledged = yield* put(cluster, { key, among: majority });
     const leader = traffic.latestLeader(majority);
-    confirm(leader, "None of the other three appeared to become the leader.");
+    assume(leader, "None of the other three appeared to become the leader.");
     cluster.kill(leader);
     cluster.describe(`The other three elected ${leader}, and acknowledged a put. Then ${leader} was killed.`);
     // Each election may have added an entry, and so may each request that was not rejected.
-    const accepted = client.requests.slice(earlier).filter((request) => isOk(request) || request.answer === undefined);
+    const accepted = client.requests
+      .slice(earlierRequests)
+      .filter((request) => isOk(request) || request.answer === undefined);
     const entriesMax = campaigns(...majority) + accepted.length;
     const entries = countAppended(stranded);
-    yield* challenge(cluster, old, [acknowledged]);
-    const seen = `${old} appeared to send ${count(entries, "entry")} while it was cut off`;
-    confirm(entries >= entriesMax, `${seen}, so its log may not have been the longer one.`);
+    yield* campaignWithStaleLog(cluster, oldLeader, [acknowledged]);
+    const observation = `${oldLeader} appeared to send ${count(entries, "entry")} while it was cut off`;
+    assume(entries >= entriesMax, `${observation}, so its log may not have been the longer one.`);
   },
 };

@@ -9,35 +9,35 @@
 import { listText } from "../../../lab/explain/index.ts";
 import { type CourseAddress, NO_LEADER } from "../../protocol.ts";
 import { quoted } from "./message.ts";
-import type { PeerMeaning } from "./peer-meaning.ts";
+import type { PeerMessageInfo } from "./peer-meaning.ts";
 
 interface View {
   readonly term: number;
   readonly leader: CourseAddress;
 }
 
-const NAMES_SHOWN_MAX = 4;
+const LISTED_TYPES_MAX = 4;
 
 /** Tracks the inferred term and leader of each node during one attempt. */
 export class Leadership {
   readonly #views = new Map<CourseAddress, View>();
   /** The last append that reached each node, even if its term seemed too old. */
   readonly #lastAppends = new Map<CourseAddress, View>();
-  readonly #unknownNames = new Set<string>();
+  readonly #unknownTypes = new Set<string>();
   /** The highest term of any append. Undefined until an append with a term is seen. */
   #newestTerm: number | undefined;
 
   /** Records that a node sent a message to a peer, and returns the value for the message's `leader` field. */
-  sent(meaning: PeerMeaning, { from, to }: { from: CourseAddress; to: CourseAddress }): CourseAddress {
-    const { name, kind, term } = meaning;
-    if (kind === "unknown" || (kind === "append" && term === undefined)) this.#unknownNames.add(name);
+  sent(info: PeerMessageInfo, { from, to }: { from: CourseAddress; to: CourseAddress }): CourseAddress {
+    const { name, kind, term } = info;
+    if (kind === "unknown" || (kind === "append" && term === undefined)) this.#unknownTypes.add(name);
     if (kind === "append" && term !== undefined) this.#newestTerm = Math.max(term, this.#newestTerm ?? term);
-    this.#views.set(from, this.#viewAfter(meaning, { from, to }));
+    this.#views.set(from, this.#viewAfter(info, { from, to }));
     return kind === "append" ? from : this.#view(from).leader;
   }
 
   /** Records that a message between nodes was delivered. */
-  delivered({ kind, term }: PeerMeaning, { from, to }: { from: CourseAddress; to: CourseAddress }): void {
+  recordDelivery({ kind, term }: PeerMessageInfo, { from, to }: { from: CourseAddress; to: CourseAddress }): void {
     if (kind !== "append") return;
     const view = this.#view(to);
     const append = { term: term ?? view.term, leader: from };
@@ -46,7 +46,7 @@ export class Leadership {
   }
 
   /** Returns the `leader` field for a client response. An error does not imply that the node follows a stale leader. */
-  namedInAnswer(id: CourseAddress, { isError }: { isError: boolean }): CourseAddress {
+  leaderForAnswer(id: CourseAddress, { isError }: { isError: boolean }): CourseAddress {
     const { term, leader } = this.#view(id);
     return isError && term < (this.#newestTerm ?? 0) ? NO_LEADER : leader;
   }
@@ -55,19 +55,23 @@ export class Leadership {
    * Returns a warning if a leader may have gone undetected: no append was seen, and some messages were unrecognized.
    */
   doubt(): string | undefined {
-    if (this.#newestTerm !== undefined || this.#unknownNames.size === 0) return undefined;
-    const names = listText([...this.#unknownNames].slice(0, NAMES_SHOWN_MAX).map(quoted));
+    if (this.#newestTerm !== undefined || this.#unknownTypes.size === 0) return undefined;
+    const names = listText([...this.#unknownTypes].slice(0, LISTED_TYPES_MAX).map(quoted));
     return (
       `The steps could not read the messages of type ${names}. They recognize a leader by a message that has a ` +
       '"term", and a type such as append_entries or heartbeat.'
     );
   }
 
-  #viewAfter({ kind, term, isSuccess }: PeerMeaning, { from, to }: { from: CourseAddress; to: CourseAddress }): View {
+  #viewAfter(
+    { kind, term, isSuccess }: PeerMessageInfo,
+    { from, to }: { from: CourseAddress; to: CourseAddress },
+  ): View {
     const view = this.#view(from);
-    const shown = term ?? view.term;
-    if (kind === "append") return shown < view.term ? view : { term: shown, leader: from };
-    if (shown > view.term || (kind === "vote" && shown === view.term)) return { term: shown, leader: NO_LEADER };
+    const messageTerm = term ?? view.term;
+    if (kind === "append") return messageTerm < view.term ? view : { term: messageTerm, leader: from };
+    if (messageTerm > view.term || (kind === "vote" && messageTerm === view.term))
+      return { term: messageTerm, leader: NO_LEADER };
     // The higher term that the node sent earlier may have belonged to a pre-vote.
     const last = this.#lastAppends.get(from);
     return isSuccess && last?.leader === to && last.term === term ? last : view;

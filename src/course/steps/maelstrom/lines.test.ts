@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Prng } from "../../../base/index.ts";
 import type { JsonObject, ParsedDatagram } from "../../protocol.ts";
 import { MaelstromLines } from "./lines.ts";
-import { meaningOf } from "./peer-meaning.ts";
+import { classifyMessage } from "./peer-meaning.ts";
 import { MAELSTROM_PROTOCOL } from "./protocol.ts";
 
 const VALUE = 700_001;
@@ -143,7 +143,7 @@ for (const [body, meaning] of [
   [{ n: 1 }, "unknown undefined"],
 ] as const) {
   test(`the peer message ${JSON.stringify(body)} is classified as ${meaning}`, () => {
-    const { kind, term } = meaningOf(body, "n0");
+    const { kind, term } = classifyMessage(body, "n0");
     assert.equal(`${kind} ${term}`, meaning);
   });
 }

@@ -17,7 +17,7 @@ import type { LineProtocol, ParsedLine } from "../../runner/processes/line-proto
 import { decodeWords, textOfBytes } from "./encoded-text.ts";
 import { Leadership } from "./leadership.ts";
 import { type Answer, type Message, parseAnswer, parseLine, quoted } from "./message.ts";
-import { meaningOf } from "./peer-meaning.ts";
+import { classifyMessage } from "./peer-meaning.ts";
 import { reword } from "./words.ts";
 
 interface SentRequest {
@@ -31,7 +31,7 @@ interface SentRequest {
 }
 
 /** The node and client IDs of an attempt. */
-interface Parties {
+interface Participants {
   readonly nodes: readonly CourseAddress[];
   readonly clients: readonly CourseAddress[];
 }
@@ -44,22 +44,22 @@ const DEPTH_MAX = 16;
 
 /** The line protocol for Maelstrom nodes. Keys, values and MIDs must be decimal integers. */
 export class MaelstromLines implements LineProtocol {
-  readonly #parties: Parties;
+  readonly #participants: Participants;
   readonly #leadership = new Leadership();
   readonly #byMid = new Map<string, SentRequest>();
   readonly #writesByValue = new Map<string, SentRequest>();
   /** Maps the translated copy of each message between nodes to its original body. */
   readonly #bodies = new WeakMap<object, JsonObject>();
   /** The most recently traced client request or response. Its delivery event follows immediately. */
-  #lastOfClient: Pick<SendEvent, "id" | "message"> | undefined;
+  #lastClientMessage: Pick<SendEvent, "id" | "message"> | undefined;
   #lastId = 0;
 
-  constructor(parties: Parties) {
-    this.#parties = parties;
+  constructor(participants: Participants) {
+    this.#participants = participants;
   }
 
   greeting(id: CourseAddress): string {
-    const body = { type: "init", msg_id: INIT.msgId, node_id: id, node_ids: this.#parties.nodes };
+    const body = { type: "init", msg_id: INIT.msgId, node_id: id, node_ids: this.#participants.nodes };
     return JSON.stringify({ id: ++this.#lastId, src: INIT.client, dest: id, body });
   }
 
@@ -72,7 +72,7 @@ export class MaelstromLines implements LineProtocol {
 
   parse(line: string, from: CourseAddress): ParsedLine | undefined {
     const message = parseLine(line);
-    if (typeof message !== "string" && this.#parties.nodes.includes(message.dest))
+    if (typeof message !== "string" && this.#participants.nodes.includes(message.dest))
       return this.#parsePeer(message, { line, from });
     const parsed = typeof message === "string" ? incorrect(message) : this.#parseToClient(message, from);
     return parsed && { parsed };
@@ -82,13 +82,13 @@ export class MaelstromLines implements LineProtocol {
     return this.#leadership.doubt();
   }
 
-  shown(event: TraceEvent): TraceEvent {
+  translateEvent(event: TraceEvent): TraceEvent {
     switch (event.type) {
       case "send":
-        return this.#shownSend(event);
+        return this.#translateSend(event);
       case "deliver":
       case "drop":
-        return event.id === this.#lastOfClient?.id ? { ...event, ...this.#lastOfClient } : event;
+        return event.id === this.#lastClientMessage?.id ? { ...event, ...this.#lastClientMessage } : event;
       case "client-invoke":
         return event.name === "put"
           ? { ...event, name: "write", value: Number(event.value) }
@@ -106,16 +106,16 @@ export class MaelstromLines implements LineProtocol {
   }
 
   #parsePeer({ dest, body, hasId }: Message, { line, from }: { line: string; from: CourseAddress }): ParsedLine {
-    const meaning = meaningOf(body, from);
-    const leader = this.#leadership.sent(meaning, { from, to: dest });
+    const info = classifyMessage(body, from);
+    const leader = this.#leadership.sent(info, { from, to: dest });
     // Omit the message IDs, which would make a retry look like a different request.
     const { msg_id: _id, in_reply_to: _request, ...fields } = body;
-    const message = { ...this.#withTextValues(fields), src: from, dst: dest, leader, type: meaning.name };
+    const message = { ...this.#withTextValues(fields), src: from, dst: dest, leader, type: info.name };
     // Parsing and printing the line again could round its numbers.
-    const numbered = hasId ? line : line.replace("{", `{"id":${++this.#lastId},`);
+    const lineWithId = hasId ? line : line.replace("{", `{"id":${++this.#lastId},`);
     this.#bodies.set(message, body);
-    const onDelivery = () => this.#leadership.delivered(meaning, { from, to: dest });
-    return { parsed: { kind: "peer", message }, relay: { line: numbered, onDelivery } };
+    const onDelivery = () => this.#leadership.recordDelivery(info, { from, to: dest });
+    return { parsed: { kind: "peer", message }, relay: { line: lineWithId, onDelivery } };
   }
 
   #parseToClient({ dest, body }: Message, from: CourseAddress): ParsedDatagram | undefined {
@@ -125,7 +125,7 @@ export class MaelstromLines implements LineProtocol {
         return { kind: "hello", message: { src: from, dst: BROADCAST, leader: NO_LEADER, type: "hello" } };
       return incorrect(`the response to init must be init_ok, with ${INIT.msgId} as "in_reply_to": ${quoted(body)}`);
     }
-    if (!this.#parties.clients.includes(dest)) {
+    if (!this.#participants.clients.includes(dest)) {
       const services = /-(?:kv|tso)$/.test(dest)
         ? ". The steps test your own Raft, and don't provide Maelstrom's services"
         : "";
@@ -146,10 +146,10 @@ export class MaelstromLines implements LineProtocol {
     if (sent.answer?.type === "fail") return undefined;
     const answer = parseAnswer(body, REQUEST_NAMES[type]);
     if (typeof answer === "string") return sent.answer === undefined ? incorrect(answer) : undefined;
-    const broken = sent.answer === undefined ? this.#noteFirstAnswer(sent, answer) : undefined;
-    if (broken !== undefined) return incorrect(broken);
+    const violation = sent.answer === undefined ? this.#noteFirstAnswer(sent, answer) : undefined;
+    if (violation !== undefined) return incorrect(violation);
     sent.answerBody = body;
-    const leader = this.#leadership.namedInAnswer(from, { isError: answer.type === "fail" });
+    const leader = this.#leadership.leaderForAnswer(from, { isError: answer.type === "fail" });
     const result = answer.type === "ok" ? answer : { type: answer.type };
     return { kind: "answer", message: { src: from, dst, leader, MID, ...result } };
   }
@@ -188,15 +188,15 @@ export class MaelstromLines implements LineProtocol {
     return numbers.some((number) => this.#writesByValue.has(number)) ? decoded : text;
   }
 
-  #shownSend(event: SendEvent): SendEvent {
+  #translateSend(event: SendEvent): SendEvent {
     const { id, from, body: copy } = event;
     if (copy === undefined || !isObject(copy)) return event;
     const printed = this.#bodies.get(copy);
     if (printed !== undefined) return { ...event, body: printed };
-    const isRequest = this.#parties.clients.includes(from);
+    const isRequest = this.#participants.clients.includes(from);
     const body = isRequest ? requestBody(copy) : (this.#byMid.get(String(copy["MID"]))?.answerBody ?? {});
-    this.#lastOfClient = { id, message: String(body["type"]) };
-    return { ...event, ...this.#lastOfClient, body };
+    this.#lastClientMessage = { id, message: String(body["type"]) };
+    return { ...event, ...this.#lastClientMessage, body };
   }
 }
 

@@ -3,7 +3,7 @@ import type { JsonValue } from "../../../lab/trace/index.ts";
 import { isObject, type JsonObject } from "../../protocol.ts";
 
 /** What a message says about its sender's role and term. */
-export interface PeerMeaning {
+export interface PeerMessageInfo {
   /** The message type, followed by the types of any wrapped messages. */
   readonly name: string;
   /** "append" and "vote" are requests. "client" is a proxied request, or its answer. */
@@ -34,9 +34,9 @@ const CLIENT = /\b(?:read|write|cas)\b|forward|proxy|client/i;
 const WRAPPERS_MAX = 3;
 
 /** Classifies the body of a message that the node `from` has sent. */
-export function meaningOf(body: JsonObject, from: string): PeerMeaning {
-  const fields = fieldsOf(body);
-  const name = nameOf(fields);
+export function classifyMessage(body: JsonObject, from: string): PeerMessageInfo {
+  const fields = flattenFields(body);
+  const name = messageTypeName(fields);
   const has = (field: RegExp, value: JsonValue) => fields.some((one) => field.test(one[0]) && one[1] === value);
   const term = fields.find(([field, value]) => TERM_FIELD.test(field) && typeof value === "number")?.[1];
   const isPreVote = PRE_VOTE.test(name) || has(PRE_VOTE, true);
@@ -50,7 +50,7 @@ export function meaningOf(body: JsonObject, from: string): PeerMeaning {
 }
 
 /** The type name takes precedence over the fields, because some nodes send every field in every message. */
-function kindOf(name: string, fields: readonly Field[], sender: { namesItself: boolean }): PeerMeaning["kind"] {
+function kindOf(name: string, fields: readonly Field[], sender: { namesItself: boolean }): PeerMessageInfo["kind"] {
   const has = (pattern: RegExp) => fields.some(([field]) => pattern.test(field));
   const hasVerdict = fields.some(([field, value]) => VERDICT_FIELD.test(field) && typeof value === "boolean");
   if (REPLY.test(name) || fields.some(([field, value]) => field === "in_reply_to" && Boolean(value))) return "reply";
@@ -63,18 +63,18 @@ function kindOf(name: string, fields: readonly Field[], sender: { namesItself: b
 }
 
 /** The fields of a body, and then those of the messages that it wraps. */
-function fieldsOf(object: JsonObject, depth = 0): readonly Field[] {
+function flattenFields(object: JsonObject, depth = 0): readonly Field[] {
   const own = Object.entries(object);
   if (depth === WRAPPERS_MAX) return own;
   const isWrapper = (field: string) => APPEND.test(field) || !DATA_FIELD.test(field);
   const wrapped = own.flatMap(([field, value]) =>
-    value !== undefined && isObject(value) && isWrapper(field) ? fieldsOf(value, depth + 1) : [],
+    value !== undefined && isObject(value) && isWrapper(field) ? flattenFields(value, depth + 1) : [],
   );
   return [...own, ...wrapped];
 }
 
 /** A wrapped message has a type of its own, or is named by its field: {"type": "raft", "AppendEntries": {…}}. */
-function nameOf(fields: readonly Field[]): string {
+function messageTypeName(fields: readonly Field[]): string {
   const words = fields.flatMap(([field, value]) => {
     if (TYPE_FIELD.test(field) && (typeof value === "string" || typeof value === "number")) return [String(value)];
     return value !== undefined && isObject(value) && (VOTE.test(field) || APPEND.test(field)) ? [field] : [];

@@ -1,6 +1,6 @@
 // Adapts the steps to Maelstrom's protocol and its lin-kv workload. See docs/course/maelstrom.md.
 import type { Step } from "../step.ts";
-import type { RequestTexts } from "../step-client.ts";
+import type { RequestGenerator } from "../step-client.ts";
 import { STEP_REPLICAS, type StepProtocol } from "../step-protocol.ts";
 import { MaelstromLines } from "./lines.ts";
 import { reword } from "./words.ts";
@@ -71,7 +71,7 @@ function adapt({ stricter: _, ...step }: Step): Step {
 }
 
 /** The workload's schema allows any JSON, but Maelstrom sends integers, and typed nodes accept nothing else. */
-function requestTexts(): RequestTexts {
+function requestTexts(): RequestGenerator {
   const counter = (first: number) => {
     let next = first;
     return () => String(next++);

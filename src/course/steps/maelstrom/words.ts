@@ -41,12 +41,12 @@ const GLOSSARY: readonly (readonly [course: RegExp, maelstrom: string])[] = [
 export function reword(text: string): string {
   return text
     .split(VERBATIM)
-    .map((part, at) => (at % 2 === 1 ? part : translate(withoutCourse(part))))
+    .map((part, at) => (at % 2 === 1 ? part : translate(dropCourseOnlySentences(part))))
     .join("")
     .trim();
 }
 
-function withoutCourse(text: string): string {
+function dropCourseOnlySentences(text: string): string {
   return text
     .split(/(?<=[.?]\s)(?=[A-Z])/)
     .filter((sentence) => !COURSE_ONLY.test(sentence))

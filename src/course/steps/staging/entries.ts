@@ -1,7 +1,7 @@
 // Helpers that track the replication of a put, and create log entries that a leader cannot commit.
 import { count } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { confirm, type Script } from "../attempt.ts";
+import { assume, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import type { Request } from "../step-client.ts";
 import { LARGE_VALUE_LENGTH } from "../traffic.ts";
@@ -23,11 +23,11 @@ export function trackPut(cluster: Cluster, leader: CourseAddress, key?: string):
 /** Waits until the leader has sent the put's value to a follower. */
 export function* awaitSent(cluster: Cluster, { request, sentTo }: TrackedPut): Script {
   const isSent = yield* cluster.until(() => sentTo.size > 0, { timeoutMs: BATCH_MS });
-  confirm(isSent, `The tester could not find the put in any message from ${request.to}.`);
+  assume(isSent, `The tester could not find the put in any message from ${request.to}.`);
 }
 
 /** The options of `strandPuts`. */
-interface Stranding {
+interface StrandOptions {
   readonly leader: CourseAddress;
   /** The follower that stays connected, because some leaders send new entries only to a follower that replies. */
   readonly follower: CourseAddress;
@@ -44,7 +44,7 @@ interface Stranding {
  * just before the earlier put's acknowledgements, and are replicated as one batch. That timing is harder to achieve on
  * a busy machine.
  */
-export function* strandPuts(cluster: Cluster, { leader, follower, total, key }: Stranding): Script<TrackedPut[]> {
+export function* strandPuts(cluster: Cluster, { leader, follower, total, key }: StrandOptions): Script<TrackedPut[]> {
   const { client } = cluster;
   const earlier = client.put(leader);
   if (cluster.attempt % 2 === 1) {

@@ -1,37 +1,39 @@
 // Helpers that wait for a leader, and make a chosen replica start an election before the others.
 import { count, durationText, listText } from "../../../lab/explain/index.ts";
 import { type CourseAddress, NO_LEADER } from "../../protocol.ts";
-import { confirm, type Script, stuck } from "../attempt.ts";
+import { assume, failAsStuck, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import type { Request } from "../step-client.ts";
-import { REACTION_MS, TIMER_MS } from "./times.ts";
+import { ELECTION_TIMER_MS, REACTION_MS } from "./times.ts";
 
 /** How long to wait for vote replies. A voter may reject a request by not replying. */
 const VOTES_MS = 1000;
 
 /** Some leaders send a heartbeat only after a pause in the requests, so polls slow down after this time. */
-const EAGER_MS = 2000;
-const PATIENT_POLL_MS = 300;
+const FAST_POLL_PHASE_MS = 2000;
+const SLOW_POLL_MS = 300;
 
-const TYPES_SHOWN = 5;
+const LISTED_TYPES_MAX = 5;
 
 /** Waits until all replicas in `among` report the same one of them as the leader in new messages, and returns it. */
 export function* awaitLeader(cluster: Cluster, among: Group = cluster.running): Script<CourseAddress> {
   const { traffic } = cluster;
-  const messages = traffic.count("messages");
+  const messages = traffic.startCounting("messages");
   const typesBefore = traffic.messagesByType(among);
-  traffic.forgetNames();
+  traffic.clearReportedLeaders();
   const agreed = () => traffic.agreedLeader(among);
-  const patiently = { polling: among, timeoutMs: cluster.timeoutMs - EAGER_MS, pollMs: PATIENT_POLL_MS };
+  const slowPolling = { polling: among, timeoutMs: cluster.timeoutMs - FAST_POLL_PHASE_MS, pollMs: SLOW_POLL_MS };
   const leader =
-    (yield* cluster.until(agreed, { polling: among, timeoutMs: EAGER_MS })) ??
-    (yield* cluster.until(agreed, patiently));
+    (yield* cluster.until(agreed, { polling: among, timeoutMs: FAST_POLL_PHASE_MS })) ??
+    (yield* cluster.until(agreed, slowPolling));
   if (leader !== undefined) return leader;
   const names = [
-    ...Map.groupBy(among, (id) => (traffic.namedBy(id) ? `last named ${traffic.namedBy(id)}` : "named none")),
+    ...Map.groupBy(among, (id) =>
+      traffic.leaderReportedBy(id) ? `last named ${traffic.leaderReportedBy(id)}` : "named none",
+    ),
   ];
   const types = describeTypes(typesBefore, traffic.messagesByType(among));
-  return stuck(
+  return failAsStuck(
     `The replicas did not agree on a leader within ${durationText(cluster.timeoutMs)}: ` +
       `${names.map(([name, ids]) => `${listText(ids)} ${name}`).join("; ")}. ` +
       `They sent ${count(messages(...among), "message")} to other replicas in that time${types}.`,
@@ -46,19 +48,19 @@ function describeTypes(before: ReadonlyMap<string, number>, after: ReadonlyMap<s
     .toSorted((one, other) => other.sent - one.sent)
     .map(({ type, sent }) => `${sent} of type \`${type}\``);
   if (types.length === 0) return "";
-  return `: ${listText(types.length > TYPES_SHOWN ? [...types.slice(0, TYPES_SHOWN), "others"] : types)}`;
+  return `: ${listText(types.length > LISTED_TYPES_MAX ? [...types.slice(0, LISTED_TYPES_MAX), "others"] : types)}`;
 }
 
 /** Returns a function that tells whether `leader` has campaigned again, or has been replaced, since this call. */
 export function watchLeader(cluster: Cluster, leader: CourseAddress): () => boolean {
   const { traffic } = cluster;
-  const campaigns = traffic.count("campaigns");
-  const heartbeats = traffic.count("heartbeats");
+  const campaigns = traffic.startCounting("campaigns");
+  const heartbeats = traffic.startCounting("heartbeats");
   // A successor that contacts too few followers sends no round of heartbeats, but those followers name it.
   const isElected = (id: CourseAddress) =>
     campaigns(id) > 0 &&
-    traffic.namedBy(id) === id &&
-    cluster.except(id).some((other) => traffic.namedBy(other) === id);
+    traffic.leaderReportedBy(id) === id &&
+    cluster.except(id).some((other) => traffic.leaderReportedBy(other) === id);
   return () => campaigns(leader) > 0 || cluster.except(leader).some((id) => heartbeats(id) > 0 || isElected(id));
 }
 
@@ -98,17 +100,17 @@ export function* campaignFirst(
   voters: Group = cluster.except(candidate),
 ): Script<boolean> {
   const { traffic } = cluster;
-  const campaigns = traffic.count("campaigns");
-  const hasWon = () => campaigns(candidate) > 0 && traffic.of(candidate).ledLast;
+  const campaigns = traffic.startCounting("campaigns");
+  const hasWon = () => campaigns(candidate) > 0 && traffic.activityOf(candidate).lastActedAsLeader;
   cluster.connect(...voters.map((voter) => [candidate, voter]));
   // Voters with pre-vote or leases reject every candidate until their last leader has been silent for a timeout.
   const hasTimedOut = () => campaigns(...voters) > 0 || campaigns(candidate) > 1;
-  yield* cluster.until(() => hasWon() || hasTimedOut(), { polling: voters, pollAfterMs: TIMER_MS });
+  yield* cluster.until(() => hasWon() || hasTimedOut(), { polling: voters, pollAfterMs: ELECTION_TIMER_MS });
   for (const termsAhead of [1, 2]) {
     if (yield* cluster.until(hasWon, { timeoutMs: REACTION_MS })) return true;
     cluster.pause(voters);
     for (let term = 0; term < termsAhead; term++) yield* awaitCampaign(cluster, candidate, hasWon);
-    const messages = traffic.count("messages");
+    const messages = traffic.startCounting("messages");
     cluster.resume(voters);
     yield* cluster.until(() => hasWon() || voters.every((id) => messages(id) > 0), { timeoutMs: VOTES_MS });
   }
@@ -119,21 +121,21 @@ export function* campaignFirst(
 export function* elect(cluster: Cluster, candidate: CourseAddress, voters?: Group): Script {
   const hasWon =
     (yield* campaignFirst(cluster, candidate, voters)) || (yield* campaignFirst(cluster, candidate, voters));
-  confirm(hasWon, `${candidate} started an election before the other replicas, but did not appear to win it.`);
+  assume(hasWon, `${candidate} started an election before the other replicas, but did not appear to win it.`);
 }
 
 /**
  * Waits until both replicas report `leader` as the leader. Its own claim is not enough: some candidates make it too.
  */
-export function* confirmAccepted(cluster: Cluster, leader: CourseAddress, pair: Group): Script {
+export function* awaitAcceptedLeader(cluster: Cluster, leader: CourseAddress, pair: Group): Script {
   const isAccepted = yield* cluster.until(() => cluster.traffic.agreedLeader(pair) === leader, { polling: pair });
-  confirm(isAccepted, `${leader} named itself as the leader, but the other replica did not.`);
+  assume(isAccepted, `${leader} named itself as the leader, but the other replica did not.`);
 }
 
 /** Waits for the candidate's next campaign, unless it wins before that. */
 export function* awaitCampaign(cluster: Cluster, candidate: CourseAddress, hasWon = () => false): Script {
-  const campaigns = cluster.traffic.count("campaigns");
-  const options = { polling: [candidate], pollAfterMs: TIMER_MS };
+  const campaigns = cluster.traffic.startCounting("campaigns");
+  const options = { polling: [candidate], pollAfterMs: ELECTION_TIMER_MS };
   const hasCampaigned = yield* cluster.until(() => campaigns(candidate) > 0 || hasWon(), options);
-  confirm(hasCampaigned, `${candidate} did not appear to start an election within ${durationText(cluster.timeoutMs)}.`);
+  assume(hasCampaigned, `${candidate} did not appear to start an election within ${durationText(cluster.timeoutMs)}.`);
 }

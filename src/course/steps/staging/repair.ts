@@ -1,6 +1,6 @@
 // Helpers that make a lagging replica run for election, either after its log is repaired or without a repair.
 import type { CourseAddress } from "../../protocol.ts";
-import { confirm, type Script } from "../attempt.ts";
+import { assume, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import { campaignFirst, elect, findLeader } from "./leaders.ts";
 import { areServedBy, put, readAfterPut } from "./requests.ts";
@@ -20,7 +20,7 @@ export function* repairAndElect(cluster: Cluster, replica: CourseAddress, majori
  * Makes a candidate with an outdated log start an election first, and returns whether it won. Fails the step if a put
  * that a client has observed is lost.
  */
-export function* challenge(
+export function* campaignWithStaleLog(
   cluster: Cluster,
   candidate: CourseAddress,
   puts: readonly { readonly key: string }[],
@@ -31,6 +31,6 @@ export function* challenge(
   cluster.describe(`${candidate} started an election, and ${hasWon ? "won" : "did not win"}. The network was healed.`);
   cluster.heal();
   const gets = yield* readAfterPut(cluster, puts);
-  confirm(!hasWon || areServedBy(candidate, gets), `${candidate} won, but was replaced before it had answered a get.`);
+  assume(!hasWon || areServedBy(candidate, gets), `${candidate} won, but was replaced before it had answered a get.`);
   return hasWon;
 }

@@ -1,13 +1,13 @@
 // Requests that must succeed. They follow redirects, and are retried after a timeout.
 import { count, durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { confirm, type Script, stuck } from "../attempt.ts";
+import { assume, failAsStuck, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import { isOk, type Request } from "../step-client.ts";
 import { watchLeader } from "./leaders.ts";
 
-/** A request is retried after SILENCE_MS without a response, or BACKOFF_MS after a redirect or failure. */
-const SILENCE_MS = 300;
+/** A request is retried after RESPONSE_TIMEOUT_MS without a response, or BACKOFF_MS after a redirect or failure. */
+const RESPONSE_TIMEOUT_MS = 300;
 const BACKOFF_MS = 30;
 
 /** Puts a value, by default under a new key, and returns the request that was acknowledged. Uses only `among`. */
@@ -46,8 +46,8 @@ export function* requireAnswer(cluster: Cluster, request: Request): Script {
   const isReplaced = () => isDeposed() || (cluster.traffic.latestLeader(cluster.running) ?? leader) !== leader;
   yield* cluster.until(() => request.answer ?? isReplaced());
   if (request.answer !== undefined) return;
-  confirm(!isReplaced(), `${leader} lost leadership during the step.`);
-  stuck(
+  assume(!isReplaced(), `${leader} lost leadership during the step.`);
+  failAsStuck(
     `The ${type} received no response within ${durationText(cluster.timeoutMs)}. No other request was sent in that ` +
       "time.",
   );
@@ -71,14 +71,14 @@ function* retryUntilOk(cluster: Cluster, among: Group, send: (to: CourseAddress)
     const leader = cluster.traffic.latestLeader(among);
     const request = send(nextTarget(cluster, { among, leader, last: sent.at(-1) }));
     sent.push(request);
-    const hasNews = () => request.answer !== undefined || cluster.traffic.latestLeader(among) !== leader;
-    yield* cluster.until(() => hasNews() || sent.some(isOk), { timeoutMs: SILENCE_MS });
+    const hasAnswerOrNewLeader = () => request.answer !== undefined || cluster.traffic.latestLeader(among) !== leader;
+    yield* cluster.until(() => hasAnswerOrNewLeader() || sent.some(isOk), { timeoutMs: RESPONSE_TIMEOUT_MS });
     const served = yield* cluster.until(() => sent.find(isOk), { timeoutMs: BACKOFF_MS });
     if (served !== undefined) return served;
   }
   const answers = [...Map.groupBy(sent, answerText)].map(([text, { length }]) => `${length} got ${text}`);
   const tries = `A client sent a ${sent[0]?.type} ${count(sent.length, "time")} in ${durationText(cluster.timeoutMs)}`;
-  return stuck(`${tries}, and got no "ok": ${listText(answers)}.`);
+  return failAsStuck(`${tries}, and got no "ok": ${listText(answers)}.`);
 }
 
 /** Chooses the last redirect's target, or else the leader unless it was just tried, or else a random replica. */

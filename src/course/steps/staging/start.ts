@@ -2,7 +2,7 @@
 import { assert } from "../../../base/index.ts";
 import { durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { type Script, wrong } from "../attempt.ts";
+import { failAsWrong, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
 import { awaitLeader, findLeader } from "./leaders.ts";
 import { put } from "./requests.ts";
@@ -30,7 +30,7 @@ const SETTLE_POLL_MS = 120;
 export function* awaitHellos(cluster: Cluster): Script {
   const silent = () => cluster.except(...cluster.listening);
   if (yield* cluster.until(() => silent().length === 0, { timeoutMs: HELLO_TIMEOUT_MS })) return;
-  wrong(`${listText(silent())} sent no hello within ${durationText(HELLO_TIMEOUT_MS)}.`);
+  failAsWrong(`${listText(silent())} sent no hello within ${durationText(HELLO_TIMEOUT_MS)}.`);
 }
 
 /** Waits for the first leader. If the election is slow, raises the cluster's progress timeout accordingly. */
@@ -38,11 +38,12 @@ export function* startElected(cluster: Cluster): Script<Roles> {
   const { traffic, running } = cluster;
   yield* awaitHellos(cluster);
   const elapsedMs = cluster.clock.stopwatch();
-  const hasLeader = () => traffic.latestLeader(running) ?? running.some((id) => (traffic.namedBy(id) ?? id) !== id);
+  const hasLeader = () =>
+    traffic.latestLeader(running) ?? running.some((id) => (traffic.leaderReportedBy(id) ?? id) !== id);
   yield* cluster.until(hasLeader, { timeoutMs: START_WAIT_MS });
   const leader = yield* awaitLeader(cluster);
   cluster.timeoutMs = Math.max(cluster.timeoutMs, 2 * elapsedMs());
-  return rolesUnder(cluster, leader);
+  return assignRoles(cluster, leader);
 }
 
 /** Waits for a leader, stores two keys, and gives the followers time to apply them. */
@@ -56,19 +57,19 @@ export function* startServing(cluster: Cluster): Script<Roles & Readonly<Record<
   yield* put(cluster);
   cluster.pollKey = otherKey;
   yield* settle(cluster);
-  return { ...rolesUnder(cluster, yield* findLeader(cluster)), key, otherKey };
+  return { ...assignRoles(cluster, yield* findLeader(cluster)), key, otherKey };
 }
 
 /** Waits for two heartbeats, which bring the followers the last entries and the commit index. */
 export function* settle(cluster: Cluster, among: Group = cluster.running): Script {
   const polling = [yield* findLeader(cluster, among)];
-  const heartbeats = cluster.traffic.count("heartbeats");
+  const heartbeats = cluster.traffic.startCounting("heartbeats");
   yield* cluster.until(() => heartbeats(...among) >= 2, { timeoutMs: SETTLE_MS, polling, pollAfterMs: SETTLE_POLL_MS });
   yield* cluster.sleep(ROUND_TRIP_MS);
 }
 
 /** The roles of five running replicas. */
-export function rolesUnder(cluster: Cluster, leader: CourseAddress): Roles {
+export function assignRoles(cluster: Cluster, leader: CourseAddress): Roles {
   const [a, b, c, d] = cluster.random.shuffle(cluster.except(leader));
   assert(a !== undefined && b !== undefined && c !== undefined && d !== undefined, "five replicas run");
   return { leader, followers: [a, b, c, d] };

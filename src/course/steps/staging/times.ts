@@ -10,4 +10,4 @@ export const REACTION_MS = 250;
 export const BATCH_MS = 2500;
 
 /** Most election timers fire within this time. A candidate is polled only later, because a poll may become an entry. */
-export const TIMER_MS = 1200;
+export const ELECTION_TIMER_MS = 1200;

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync 
 import { cp, lstat, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { isSystemError } from "../../../base/index.ts";
-import { inheritOwner, inheritOwnerNow } from "../../../platform/files/index.ts";
+import { inheritOwner, inheritOwnerSync } from "../../../platform/files/index.ts";
 import { freeBytes, makeDirectory, syncNow } from "../directories.ts";
 
 /**
@@ -50,7 +50,7 @@ export const NODE_FILES: FileSystem = {
     try {
       writeFileSync(file, text, { mode: OWNER_ONLY });
     } finally {
-      inheritOwnerNow(file); // even a failed write may leave an empty file
+      inheritOwnerSync(file); // even a failed write may leave an empty file
     }
   },
   sync: syncNow,

@@ -3,7 +3,7 @@ export { makeDirectory } from "../directories.ts";
 export {
   DirectoryInUseError,
   type DirectoryLock,
-  inUse,
+  directoryInUseError,
   isFileLocked,
   isLockFile,
   lockDirectory,

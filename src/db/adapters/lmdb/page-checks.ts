@@ -39,14 +39,14 @@ export function pageError(path: string, error: unknown): unknown {
 }
 
 /** Checks both meta pages. A missing or empty file passes. Throws CorruptionError, or a system error. */
-export function requireLmdb(path: string): void {
+export function checkMetaPages(path: string): void {
   if (!existsSync(path)) return;
-  inspect(path, (descriptor, size) => {
+  withOpenFile(path, (descriptor, size) => {
     if (size === 0) return;
     const first = readAt(descriptor, 0, META.bytes);
     const pageSize = first.readUInt32LE(META.pageSize);
-    const isFirst = isMeta(first) && pageSize >= 256 && pageSize <= 65_536 && size >= 2 * pageSize;
-    if (!isFirst || !isMeta(readAt(descriptor, pageSize, META.bytes)))
+    const isFirstValid = isMeta(first) && pageSize >= 256 && pageSize <= 65_536 && size >= 2 * pageSize;
+    if (!isFirstValid || !isMeta(readAt(descriptor, pageSize, META.bytes)))
       throw new CorruptionError(path, "the file has no valid lmdb header");
   });
 }
@@ -57,15 +57,15 @@ export function requireLmdb(path: string): void {
  * An intact file may end before its last page, because lmdb counts a page that a transaction allocates and frees again,
  * but never writes it. Only for such a short file are the trees scanned for references to missing pages.
  */
-export function requireWhole(path: string, state: OpenedState): void {
-  inspect(path, (descriptor, size) => {
+export function requireNotTruncated(path: string, state: OpenedState): void {
+  withOpenFile(path, (descriptor, size) => {
     const { pageSize, lastPageNumber, lastTxnId } = state;
     const fullSize = (lastPageNumber + 1) * pageSize;
     if (size >= fullSize) return;
     const readPage = (number: number): Buffer => readAt(descriptor, number * pageSize, pageSize);
     const meta = readPage(lastTxnId % 2); // transactions write the two meta pages in turn
     const roots = [...rootOf(meta, META.freeTree), ...rootOf(meta, META.mainTree)];
-    if (!areWithin(roots, { pages: Math.floor(size / pageSize), readPage }))
+    if (!areAllPagesPresent(roots, { pages: Math.floor(size / pageSize), readPage }))
       throw new CorruptionError(path, `it has ${size} bytes, but should have ${fullSize}`);
   });
 }
@@ -75,17 +75,17 @@ export function requireWhole(path: string, state: OpenedState): void {
  * closed. Throws CorruptionError, or a system error.
  */
 export function truncateUnused(path: string): void {
-  requireLmdb(path);
-  inspect(path, (descriptor, size) => {
+  checkMetaPages(path);
+  withOpenFile(path, (descriptor, size) => {
     const pageSize = readAt(descriptor, 0, META.bytes).readUInt32LE(META.pageSize);
-    const lastPages = [0, pageSize].map((at) => numberAt(readAt(descriptor, at, META.bytes), META.lastPage));
+    const lastPages = [0, pageSize].map((at) => readPageNumber(readAt(descriptor, at, META.bytes), META.lastPage));
     const usedBytes = (Math.max(...lastPages) + 1) * pageSize;
     if (usedBytes < size) truncateSync(path, usedBytes);
   });
 }
 
 /** Whether every page reachable from `roots` is among the first `pages` pages. */
-function areWithin(
+function areAllPagesPresent(
   roots: readonly number[],
   { pages, readPage }: { readonly pages: number; readonly readPage: (number: number) => Buffer },
 ): boolean {
@@ -109,10 +109,10 @@ function referencesOf(page: Buffer): { readonly children: readonly number[]; rea
     const node = PAGE.headerBytes + page.readUInt16LE(PAGE.headerBytes + offset);
     const flags = page.readUInt16LE(node + NODE.flags);
     const value = node + NODE.key + page.readUInt16LE(node + NODE.keyLength);
-    if (isBranch) children.push(numberAt(page, node));
+    if (isBranch) children.push(readPageNumber(page, node));
     else if (flags & NODE.treeFlag) children.push(...rootOf(page, value));
     else if (flags & NODE.overflowFlag) {
-      const end = numberAt(page, value + OVERFLOW.first) + numberAt(page, value + OVERFLOW.count);
+      const end = readPageNumber(page, value + OVERFLOW.first) + readPageNumber(page, value + OVERFLOW.count);
       overflowEnd = Math.max(overflowEnd, end);
     }
   }
@@ -121,11 +121,11 @@ function referencesOf(page: Buffer): { readonly children: readonly number[]; rea
 
 /** An empty tree has no root. */
 function rootOf(page: Buffer, tree: number): number[] {
-  return page.readUInt16LE(tree + TREE.depth) === 0 ? [] : [numberAt(page, tree + TREE.root)];
+  return page.readUInt16LE(tree + TREE.depth) === 0 ? [] : [readPageNumber(page, tree + TREE.root)];
 }
 
 /** Page numbers have 48 bits. */
-function numberAt(page: Buffer, offset: number): number {
+function readPageNumber(page: Buffer, offset: number): number {
   return page.readUIntLE(offset, 6);
 }
 
@@ -140,7 +140,7 @@ function readAt(descriptor: number, position: number, length: number): Buffer {
   return bytes;
 }
 
-function inspect(path: string, check: (descriptor: number, size: number) => void): void {
+function withOpenFile(path: string, check: (descriptor: number, size: number) => void): void {
   const descriptor = openSync(path, "r");
   try {
     check(descriptor, fstatSync(descriptor).size);

@@ -30,7 +30,7 @@ export class RowCopies {
    * While `read` runs, copies share memory. Use it for rows that are released together, because one row keeps the whole
    * block alive.
    */
-  together<Result>(read: () => Result): Result {
+  withSharedMemory<Result>(read: () => Result): Result {
     this.isShared = true;
     try {
       return read();

@@ -66,7 +66,7 @@ export class ClusterSecret {
   }
 
   /** Whether the proof was made with a real secret, as is required of a joining member. */
-  isProven(proof: Uint8Array, statement: ProofInput): boolean {
+  verifyProof(proof: Uint8Array, statement: ProofInput): boolean {
     return this.#secrets.some((secret) => isSame(proof, hmac(secret, statement)));
   }
 

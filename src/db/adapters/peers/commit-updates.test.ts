@@ -27,10 +27,10 @@ function inLoop(t: TestContext) {
   const late: PeerMessage[] = [];
   const updates = new CommitUpdates((message) => late.push(message));
   for (let index = 1; index <= 4; index++) {
-    updates.pass(append({ entry: index, commit: index - 1 }), index);
+    updates.coalesce(append({ entry: index, commit: index - 1 }), index);
     if (index < 4)
       assert.equal(
-        updates.pass(append({ commit: index }), index + 0.5).length,
+        updates.coalesce(append({ commit: index }), index + 0.5).length,
         1,
         "the first updates are sent at once",
       );
@@ -40,9 +40,9 @@ function inLoop(t: TestContext) {
 
 test("a commit index update is held for the next append, which supersedes it", (t) => {
   const { updates, late } = inLoop(t);
-  assert.deepEqual(updates.pass(append({ commit: 4 }), 4.5), []);
+  assert.deepEqual(updates.coalesce(append({ commit: 4 }), 4.5), []);
   const next = append({ entry: 5, commit: 4 });
-  assert.deepEqual(updates.pass(next, 5), [next]);
+  assert.deepEqual(updates.coalesce(next, 5), [next]);
   t.mock.timers.tick(10);
   assert.deepEqual(late, []);
 });
@@ -50,32 +50,32 @@ test("a commit index update is held for the next append, which supersedes it", (
 test("a held commit index update is sent if no append follows, and the next update is not held", (t) => {
   const { updates, late } = inLoop(t);
   const waiting = append({ commit: 4 });
-  assert.deepEqual(updates.pass(waiting, 4.5), []);
+  assert.deepEqual(updates.coalesce(waiting, 4.5), []);
   t.mock.timers.tick(2);
   assert.deepEqual(late, [{ ...waiting, replyWanted: false }]);
-  updates.pass(append({ entry: 5, commit: 4 }), 100);
-  assert.equal(updates.pass(append({ commit: 5 }), 101).length, 1);
+  updates.coalesce(append({ entry: 5, commit: 4 }), 100);
+  assert.equal(updates.coalesce(append({ commit: 5 }), 101).length, 1);
 });
 
 test("commit index updates are not held for a follower that has recently forwarded a request", (t) => {
   const { updates } = inLoop(t);
-  updates.asked(4.2);
+  updates.recordForwardedRequest(4.2);
   for (let index = 4; index < 20; index++) {
-    assert.equal(updates.pass(append({ commit: index }), index + 0.5).length, 1);
-    updates.pass(append({ entry: index + 1, commit: index }), index + 1);
+    assert.equal(updates.coalesce(append({ commit: index }), index + 0.5).length, 1);
+    updates.coalesce(append({ entry: index + 1, commit: index }), index + 1);
   }
 });
 
 test("the final commit index update to a removed member is not held", (t) => {
   const { updates } = inLoop(t);
   const last = { ...append({ commit: 4 }), replyWanted: false } as PeerMessage;
-  assert.deepEqual(updates.pass(last, 4.5), [last]);
+  assert.deepEqual(updates.coalesce(last, 4.5), [last]);
 });
 
 test("a held commit index update is flushed before its connection is closed", (t) => {
   const { updates, late } = inLoop(t);
   const waiting = append({ commit: 4 });
-  updates.pass(waiting, 4.5);
+  updates.coalesce(waiting, 4.5);
   updates.flush();
   assert.deepEqual(late, [{ ...waiting, replyWanted: false }]);
 });
@@ -87,22 +87,22 @@ test("a held commit index update is sent before other messages and appends of an
   ]) {
     const { updates } = inLoop(t);
     const waiting = append({ commit: 4 });
-    assert.deepEqual(updates.pass(waiting, 4.5), []);
-    assert.deepEqual(updates.pass(other, 4.6), [{ ...waiting, replyWanted: false }, other]);
+    assert.deepEqual(updates.coalesce(waiting, 4.5), []);
+    assert.deepEqual(updates.coalesce(other, 4.6), [{ ...waiting, replyWanted: false }, other]);
     t.mock.timers.reset();
   }
 });
 
 test("CommitUpdates does not hold heartbeats or new ReadIndex rounds", (t) => {
   const { updates } = inLoop(t);
-  assert.equal(updates.pass(append({ commit: 3 }), 4.5).length, 1);
-  assert.equal(updates.pass({ ...append({ commit: 4 }), round: 1 } as PeerMessage, 4.6).length, 1);
+  assert.equal(updates.coalesce(append({ commit: 3 }), 4.5).length, 1);
+  assert.equal(updates.coalesce({ ...append({ commit: 4 }), round: 1 } as PeerMessage, 4.6).length, 1);
 });
 
 test("only the first commit index update after entries requests no reply", () => {
   const updates = new CommitUpdates(() => assert.fail("nothing waits"));
   const messages = [append({ entry: 3, commit: 0 }), ...[1, 2, 3].map((commit) => append({ commit }))];
-  const sent = messages.flatMap((message, at) => updates.pass(message, 100 * at));
+  const sent = messages.flatMap((message, at) => updates.coalesce(message, 100 * at));
   assert.deepEqual(
     sent.map((message) => "replyWanted" in message && message.replyWanted),
     [true, false, true, true],
@@ -112,7 +112,7 @@ test("only the first commit index update after entries requests no reply", () =>
 test("a heartbeat that overtakes entries does not supersede the held commit index update", (t) => {
   const { updates } = inLoop(t);
   const waiting = append({ commit: 4 });
-  assert.deepEqual(updates.pass(waiting, 4.5), []);
+  assert.deepEqual(updates.coalesce(waiting, 4.5), []);
   const heartbeat = { ...waiting, prevLogIndex: 3, mayOvertake: true } as const;
-  assert.deepEqual(updates.pass(heartbeat, 5), [{ ...waiting, replyWanted: false }, heartbeat]);
+  assert.deepEqual(updates.coalesce(heartbeat, 5), [{ ...waiting, replyWanted: false }, heartbeat]);
 });

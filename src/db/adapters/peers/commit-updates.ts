@@ -22,25 +22,25 @@ import { systemClock } from "../system-clock.ts";
 type AppendEntries = Extract<PeerMessage, { readonly type: "AppendEntries" }>;
 
 /** An append counts as following an update if it comes within this time. */
-const SOON_MS = 1;
+const FOLLOW_UP_WINDOW_MS = 1;
 /** The maximum delay of an update. Node's timers may fire up to 1 ms early. */
-const WAIT_MS = 2;
+const HOLD_MS_MAX = 2;
 /** Updates are held only after this many in a row were followed by an append. */
-const FOLLOWED_MIN = 3;
+const FOLLOW_UP_STREAK_MIN = 3;
 /** No update is held for this long after the peer has forwarded a request. It is far longer than a commit takes. */
-const ASKED_MS = 100;
+const NO_HOLD_AFTER_FORWARD_MS = 100;
 
 /** The commit index updates for one peer. */
 export class CommitUpdates {
   private readonly send: (message: PeerMessage) => void;
   private readonly clock: Clock;
-  private last: AppendEntries | undefined;
-  private held: AppendEntries | undefined;
+  private lastAppend: AppendEntries | undefined;
+  private heldUpdate: AppendEntries | undefined;
   private timer: Timer | undefined;
   /** When the pending update was produced. Undefined once an append has followed it. */
-  private readyAt: number | undefined;
-  private followed = 0;
-  private askedAt = Number.NEGATIVE_INFINITY;
+  private updateProducedAt: number | undefined;
+  private followUpStreak = 0;
+  private lastForwardedAt = Number.NEGATIVE_INFINITY;
 
   /** `send` is called with a held update that no append followed. */
   constructor(send: (message: PeerMessage) => void, clock: Clock = systemClock) {
@@ -49,27 +49,27 @@ export class CommitUpdates {
   }
 
   /** The messages to send now: this one, a held update followed by this one, or none. `now` is in ms. */
-  pass(message: PeerMessage, now: number): readonly PeerMessage[] {
+  coalesce(message: PeerMessage, now: number): readonly PeerMessage[] {
     const isAppend = message.type === "AppendEntries" && !this.overtakesEntries(message);
-    if (isAppend && this.isUpdate(message)) return this.passUpdate(message, now);
-    const held = this.take();
+    if (isAppend && this.isUpdate(message)) return this.sendOrHoldUpdate(message, now);
+    const held = this.takeHeldUpdate();
     if (!isAppend) return held === undefined ? [message] : [held, message];
-    this.noteFollowed(message, now);
-    this.last = message;
+    this.updateStreak(message, now);
+    this.lastAppend = message;
     // An append of the same term supersedes the held update.
     return held === undefined || held.term === message.term ? [message] : [held, message];
   }
 
   /** The peer has forwarded a proposal or a read. */
-  asked(now: number): void {
-    this.askedAt = now;
+  recordForwardedRequest(now: number): void {
+    this.lastForwardedAt = now;
   }
 
   /** Sends the held update, if any. */
   flush(): void {
-    this.followed = 0;
-    const late = this.take();
-    if (late !== undefined) this.send(late);
+    this.followUpStreak = 0;
+    const update = this.takeHeldUpdate();
+    if (update !== undefined) this.send(update);
   }
 
   /**
@@ -77,7 +77,7 @@ export class CommitUpdates {
    * can't replace it.
    */
   private overtakesEntries({ mayOvertake, term, prevLogIndex }: AppendEntries): boolean {
-    const last = this.last;
+    const last = this.lastAppend;
     return mayOvertake === true && term === last?.term && prevLogIndex < last.prevLogIndex + last.entries.length;
   }
 
@@ -87,37 +87,37 @@ export class CommitUpdates {
    * member, so no append will follow it.
    */
   private isUpdate({ entries, term, round, leaderCommit, replyWanted }: AppendEntries): boolean {
-    const last = this.last;
+    const last = this.lastAppend;
     if (entries.length > 0 || !replyWanted) return false;
     return term === last?.term && round === last.round && leaderCommit > last.leaderCommit;
   }
 
-  private passUpdate(update: AppendEntries, now: number): readonly PeerMessage[] {
-    const isFirstAfterEntries = this.last !== undefined && this.last.entries.length > 0;
+  private sendOrHoldUpdate(update: AppendEntries, now: number): readonly PeerMessage[] {
+    const isFirstAfterEntries = this.lastAppend !== undefined && this.lastAppend.entries.length > 0;
     const message = isFirstAfterEntries ? { ...update, replyWanted: false } : update;
-    this.last = message;
-    this.readyAt ??= now;
-    if (this.followed < FOLLOWED_MIN || now - this.askedAt < ASKED_MS) {
-      this.take();
+    this.lastAppend = message;
+    this.updateProducedAt ??= now;
+    if (this.followUpStreak < FOLLOW_UP_STREAK_MIN || now - this.lastForwardedAt < NO_HOLD_AFTER_FORWARD_MS) {
+      this.takeHeldUpdate();
       return [message];
     }
-    this.held = message;
-    this.timer ??= this.clock.after(WAIT_MS, () => this.flush());
+    this.heldUpdate = message;
+    this.timer ??= this.clock.after(HOLD_MS_MAX, () => this.flush());
     return [];
   }
 
-  private noteFollowed({ entries }: AppendEntries, now: number): void {
-    if (this.readyAt === undefined) return;
-    const isSoon = entries.length > 0 && now - this.readyAt < SOON_MS;
-    this.followed = isSoon ? this.followed + 1 : 0;
-    this.readyAt = undefined;
+  private updateStreak({ entries }: AppendEntries, now: number): void {
+    if (this.updateProducedAt === undefined) return;
+    const isSoon = entries.length > 0 && now - this.updateProducedAt < FOLLOW_UP_WINDOW_MS;
+    this.followUpStreak = isSoon ? this.followUpStreak + 1 : 0;
+    this.updateProducedAt = undefined;
   }
 
-  private take(): AppendEntries | undefined {
+  private takeHeldUpdate(): AppendEntries | undefined {
     this.timer?.cancel();
     this.timer = undefined;
-    const held = this.held;
-    this.held = undefined;
+    const held = this.heldUpdate;
+    this.heldUpdate = undefined;
     return held;
   }
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
 import { type TestContext, test } from "node:test";
-import { isConnectionRefused, problemOf, setConnectTimeout } from "./connecting.ts";
+import { describeSocketError, isConnectionRefused, setConnectTimeout } from "./connecting.ts";
 
 /** A socket that is connecting to `host`, under a mocked clock. */
 function connecting(t: TestContext, host: string): net.Socket {
@@ -33,6 +33,6 @@ test("the connection error for a host with several addresses includes the reason
   const addresses = ["127.0.0.1", "0.0.0.0"].map((address) => ({ address, family: 4 }));
   const lookup: net.LookupFunction = (_host, _options, done) => done(null, addresses);
   const [error] = await once(net.connect({ host: "m.test", port: 1, lookup }), "error");
-  assert.equal(problemOf(error), "connect ECONNREFUSED 127.0.0.1:1; connect ECONNREFUSED 0.0.0.0:1");
+  assert.equal(describeSocketError(error), "connect ECONNREFUSED 127.0.0.1:1; connect ECONNREFUSED 0.0.0.0:1");
   assert.equal(isConnectionRefused(error), true);
 });

@@ -20,21 +20,21 @@ export function setConnectTimeout(
   clock: Clock = systemClock,
 ): () => void {
   let timer: Timer | undefined;
-  const lift = (): void => timer?.cancel();
-  const limit = (ms: number, problem: string): void => {
-    lift();
+  const cancelTimeout = (): void => timer?.cancel();
+  const startTimeout = (ms: number, problem: string): void => {
+    cancelTimeout();
     timer = clock.after(ms, () => socket.destroy(new Error(problem)));
   };
-  const limitAnswer = (): void => limit(CONNECT_MS_MAX, "no answer in time");
+  const startHandshakeTimeout = (): void => startTimeout(CONNECT_MS_MAX, "no answer in time");
   if (socketFile !== undefined || net.isIP(host) !== 0) {
-    limitAnswer();
+    startHandshakeTimeout();
   } else {
-    limit(LOOKUP_MS_MAX, `cannot resolve ${host}: no answer in time`);
+    startTimeout(LOOKUP_MS_MAX, `cannot resolve ${host}: no answer in time`);
     // Node also reports the lookup that was cancelled because the socket has closed.
-    socket.once("lookup", () => socket.destroyed || limitAnswer());
+    socket.once("lookup", () => socket.destroyed || startHandshakeTimeout());
   }
-  socket.once("close", lift);
-  return lift;
+  socket.once("close", cancelTimeout);
+  return cancelTimeout;
 }
 
 /** Whether every address of the host refused the connection. */
@@ -47,7 +47,7 @@ export function isConnectionRefused(error: Error): boolean {
  * The text of an error for the log. An AggregateError has no message, and OpenSSL's messages bury the reason among
  * codes and file names.
  */
-export function problemOf(error: Error): string {
-  if (error instanceof AggregateError) return error.errors.map(problemOf).join("; ");
+export function describeSocketError(error: Error): string {
+  if (error instanceof AggregateError) return error.errors.map(describeSocketError).join("; ");
   return "reason" in error && typeof error.reason === "string" ? error.reason : error.message;
 }

@@ -11,16 +11,16 @@
 // unreachable hosts and proxies that hang up prove nothing either; the election timeout handles those.
 
 export class DeathWatch {
-  private readonly died: () => void;
+  private readonly onDeath: () => void;
   /**
    * The state of the outgoing connection. "ended" and "refused" imply that the process it had reached hasn't been heard
    * from since.
    */
   private call: "none" | "reached" | "ended" | "refused" = "none";
-  private isConnected = false;
+  private hasIncomingConnection = false;
 
-  constructor(died: () => void) {
-    this.died = died;
+  constructor(onDeath: () => void) {
+    this.onDeath = onDeath;
   }
 
   /** The peer has accepted this member's connection. */
@@ -36,7 +36,7 @@ export class DeathWatch {
   /** A new connection to the same address has failed with ECONNREFUSED. */
   refused(): void {
     if (this.call === "ended") this.call = "refused";
-    this.judge();
+    this.reportIfDead();
   }
 
   /**
@@ -44,19 +44,19 @@ export class DeathWatch {
    * never reachable.
    */
   connected(): void {
-    this.isConnected = true;
+    this.hasIncomingConnection = true;
     if (this.call !== "reached") this.call = "none";
   }
 
   /** The peer has no connection to this member any more. */
   disconnected(): void {
-    this.isConnected = false;
-    this.judge();
+    this.hasIncomingConnection = false;
+    this.reportIfDead();
   }
 
-  private judge(): void {
-    if (this.call !== "refused" || this.isConnected) return;
+  private reportIfDead(): void {
+    if (this.call !== "refused" || this.hasIncomingConnection) return;
     this.call = "none";
-    this.died();
+    this.onDeath();
   }
 }

@@ -1,14 +1,14 @@
 // A memory limit for the incomplete frames of all peer connections. A frame may have 64 MiB, and one that never
 // completes is buffered until its connection closes.
 import type net from "node:net";
-import { otherEnd } from "./sockets.ts";
+import { describeRemote } from "./sockets.ts";
 
 const FRAMES_BYTES_MAX = 128 * 1024 * 1024;
 /** Smaller buffers aren't tracked. */
 const COUNTED_BYTES_MIN = 64 * 1024;
 
 export class FrameBudget {
-  private readonly held = new Map<net.Socket, number>();
+  private readonly bytesBySocket = new Map<net.Socket, number>();
   /** The sockets that have a "close" listener of this budget: one each, however often they buffer a frame. */
   private readonly observed = new WeakSet<net.Socket>();
   private readonly warn: (text: string) => void;
@@ -24,24 +24,24 @@ export class FrameBudget {
    * Records how many bytes this connection buffers. If the total exceeds the limit, closes the connection that buffers
    * the most.
    */
-  hold(socket: net.Socket, bytes: number): void {
-    const before = this.held.get(socket) ?? 0;
+  setBufferedBytes(socket: net.Socket, bytes: number): void {
+    const before = this.bytesBySocket.get(socket) ?? 0;
     const counted = bytes < COUNTED_BYTES_MIN || socket.destroyed ? 0 : bytes;
     if (counted === before) return;
     if (!this.observed.has(socket)) {
       this.observed.add(socket);
-      socket.once("close", () => this.hold(socket, 0));
+      socket.once("close", () => this.setBufferedBytes(socket, 0));
     }
-    if (counted === 0) this.held.delete(socket);
-    else this.held.set(socket, counted);
+    if (counted === 0) this.bytesBySocket.delete(socket);
+    else this.bytesBySocket.set(socket, counted);
     this.bytes += counted - before;
     if (this.bytes <= this.bytesMax) return;
-    const [largest, most] = [...this.held].reduce((one, other) => (other[1] > one[1] ? other : one));
-    const peer = otherEnd(largest);
+    const [largest, largestBytes] = [...this.bytesBySocket].reduce((one, other) => (other[1] > one[1] ? other : one));
+    const peer = describeRemote(largest);
     this.warn(
-      `closed the connection with ${peer}: unfinished frames of all peers exceed ${this.bytesMax} bytes, including ${most} on this one`,
+      `closed the connection with ${peer}: unfinished frames of all peers exceed ${this.bytesMax} bytes, including ${largestBytes} on this one`,
     );
     largest.destroy();
-    this.hold(largest, 0);
+    this.setBufferedBytes(largest, 0);
   }
 }

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { frameOf, PeerFrameReader } from "./frames.ts";
+import { encodeFrame, PeerFrameReader } from "./frames.ts";
 
-const threeFrames = (): Buffer => Buffer.concat([1, 2, 3].map((byte) => frameOf((writer) => writer.uint8(byte))));
+const threeFrames = (): Buffer => Buffer.concat([1, 2, 3].map((byte) => encodeFrame((writer) => writer.uint8(byte))));
 
 test("PeerFrameReader reassembles frames that are split at any offset, including within a header", () => {
   const stream = threeFrames();

@@ -13,13 +13,13 @@ const BLOCK_BYTES = 64 * 1024;
 export const FRAME_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Encodes a single small frame. */
-export function frameOf(write: (bytes: ByteWriter) => void): Buffer {
+export function encodeFrame(write: (bytes: ByteWriter) => void): Buffer {
   const frames = new PeerFrameWriter(SMALL_FRAME_BYTES);
   frames.add(write);
   return Buffer.concat(frames.take());
 }
 
-/** The body of a frame that `frameOf` has returned. */
+/** The body of a frame that `encodeFrame` has returned. */
 export function bodyOf(frame: Buffer): Buffer {
   return frame.subarray(FRAME_OVERHEAD_BYTES);
 }
@@ -60,11 +60,11 @@ export class PeerFrameWriter {
 /** Splits a byte stream into frames, whatever its chunk boundaries. Stops at the first invalid frame. */
 export class PeerFrameReader {
   private bodyBytesMax: number;
-  private gathered: Uint8Array[] = [];
-  private gatheredBytes = 0;
+  private bufferedChunks: Uint8Array[] = [];
+  private bufferedBytes = 0;
   /** The number of buffered bytes that parsing needs to continue. */
-  private needed = FRAME_OVERHEAD_BYTES;
-  private _wrong: string | undefined;
+  private neededBytes = FRAME_OVERHEAD_BYTES;
+  private protocolError: string | undefined;
 
   constructor({ bodyBytesMax = FRAME_BYTES_MAX }: { readonly bodyBytesMax?: number } = {}) {
     this.bodyBytesMax = bodyBytesMax;
@@ -72,55 +72,55 @@ export class PeerFrameReader {
 
   /** The protocol error, if there was one. The caller must then close the connection. */
   get wrong(): string | undefined {
-    return this._wrong;
+    return this.protocolError;
   }
 
   /** The buffered bytes of an incomplete frame. */
   get unfinishedBytes(): number {
-    return this.gatheredBytes;
+    return this.bufferedBytes;
   }
 
   /** Changes the maximum length of a body. */
-  allow(bodyBytesMax: number): void {
+  setBodyLimit(bodyBytesMax: number): void {
     this.bodyBytesMax = bodyBytesMax;
   }
 
   /** Consumes a chunk, which must not be modified afterwards. Returns the bodies of the frames that it completes. */
   push(chunk: Uint8Array): readonly Uint8Array[] {
-    if (this._wrong !== undefined) return [];
-    this.gathered.push(chunk);
-    this.gatheredBytes += chunk.length;
-    if (this.gatheredBytes < this.needed) return [];
-    const bytes = this.gathered.length === 1 ? chunk : Buffer.concat(this.gathered);
+    if (this.protocolError !== undefined) return [];
+    this.bufferedChunks.push(chunk);
+    this.bufferedBytes += chunk.length;
+    if (this.bufferedBytes < this.neededBytes) return [];
+    const bytes = this.bufferedChunks.length === 1 ? chunk : Buffer.concat(this.bufferedChunks);
     const bodies: Uint8Array[] = [];
-    const end = this.cut(bytes, bodies);
-    this.gathered = end < bytes.length ? [bytes.subarray(end)] : [];
-    this.gatheredBytes = bytes.length - end;
+    const end = this.extractFrames(bytes, bodies);
+    this.bufferedChunks = end < bytes.length ? [bytes.subarray(end)] : [];
+    this.bufferedBytes = bytes.length - end;
     return bodies;
   }
 
   /** Adds the complete frames to `bodies`, and returns the offset after the last one. */
-  private cut(bytes: Uint8Array, bodies: Uint8Array[]): number {
+  private extractFrames(bytes: Uint8Array, bodies: Uint8Array[]): number {
     const view = viewOf(bytes);
     let at = 0;
     for (;;) {
-      this.needed = FRAME_OVERHEAD_BYTES;
+      this.neededBytes = FRAME_OVERHEAD_BYTES;
       if (bytes.length - at < FRAME_OVERHEAD_BYTES) return at;
       const length = view.getUint32(at, true);
       if (length > this.bodyBytesMax)
         return this.fail(`received a frame of ${length} bytes; at most ${this.bodyBytesMax} are allowed`, at);
-      this.needed = FRAME_OVERHEAD_BYTES + length;
-      if (bytes.length - at < this.needed) return at;
-      const body = bytes.subarray(at + FRAME_OVERHEAD_BYTES, at + this.needed);
+      this.neededBytes = FRAME_OVERHEAD_BYTES + length;
+      if (bytes.length - at < this.neededBytes) return at;
+      const body = bytes.subarray(at + FRAME_OVERHEAD_BYTES, at + this.neededBytes);
       const crc = crc32(body, crc32(bytes.subarray(at, at + 4)));
       if (crc !== view.getUint32(at + 4, true)) return this.fail("the checksum of a frame is wrong", at);
       bodies.push(body);
-      at += this.needed;
+      at += this.neededBytes;
     }
   }
 
   private fail(wrong: string, at: number): number {
-    this._wrong = wrong;
+    this.protocolError = wrong;
     return at;
   }
 }

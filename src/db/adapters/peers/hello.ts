@@ -15,7 +15,7 @@ export const PREAMBLE = Buffer.from("KEELPEER");
 export const PROTOCOL_VERSION = { min: 1, max: NEWEST_VERSION } as const;
 
 /** From this version on, the accepting member also sends on the connection. */
-export const BOTH_WAYS_VERSION = 2;
+export const BIDIRECTIONAL_VERSION = 2;
 
 /** From this version on a member keeps its bulk connection open, and the accepting member may send on it. */
 export const OPEN_BULK_VERSION = 4;
@@ -45,10 +45,10 @@ export interface Hello {
   readonly versionMin: number;
   readonly versionMax: number;
   /** The caller wants to prove that it knows the cluster's secret (cluster-secret.ts). */
-  readonly opening?: Opening | undefined;
+  readonly opening?: AuthOpening | undefined;
 }
 
-export interface Opening {
+export interface AuthOpening {
   readonly random: Uint8Array;
   /**
    * The proofs are bound to this TLS connection. Set if the caller hasn't verified the certificate, and so can't rule
@@ -108,7 +108,7 @@ export function readHello(body: Uint8Array): Hello | undefined {
   const clusterId = reader.uint64AsBigInt();
   const ends = { from: reader.text(), to: reader.text() };
   const lane = LANES[reader.uint8()];
-  const opening = reader.left > 0 ? { random: reader.bytes(), isBound: reader.boolean() } : undefined;
+  const opening = reader.remainingBytes > 0 ? { random: reader.bytes(), isBound: reader.boolean() } : undefined;
   if (lane === undefined || reader.wrong !== undefined) return undefined;
   return { clusterId, ...ends, lane, ...versions, opening };
 }
@@ -123,7 +123,7 @@ export function writeChallenge(writer: ByteWriter, { random, proofs }: Challenge
 export function readChallenge(body: Uint8Array): Challenge | undefined {
   const reader = new ByteReader(body, "uint32");
   if (reader.uint8() !== CHALLENGE) return undefined;
-  const challenge = { random: reader.bytes(), proofs: proofsIn(reader) };
+  const challenge = { random: reader.bytes(), proofs: readProofList(reader) };
   return reader.wrong === undefined ? challenge : undefined;
 }
 
@@ -136,14 +136,14 @@ export function writeProof(writer: ByteWriter, ...proofs: Proofs): void {
 export function readProof(body: Uint8Array): Proofs | undefined {
   const reader = new ByteReader(body, "uint32");
   if (reader.uint8() !== PROOF) return undefined;
-  const proofs = proofsIn(reader);
+  const proofs = readProofList(reader);
   return reader.wrong === undefined ? proofs : undefined;
 }
 
 /** Releases before 0.3 never send a second proof, and ignore it. */
-function proofsIn(reader: ByteReader): Proofs {
+function readProofList(reader: ByteReader): Proofs {
   const first = reader.bytes();
-  return reader.left > 0 ? [first, reader.bytes()] : [first];
+  return reader.remainingBytes > 0 ? [first, reader.bytes()] : [first];
 }
 
 export function writeHelloAnswer(writer: ByteWriter, answer: HelloAnswer): void {
@@ -159,7 +159,7 @@ export function readHelloAnswer(body: Uint8Array): HelloAnswer | undefined {
   if (reader.uint8() !== HELLO_ANSWER) return undefined;
   const version = reader.uint32();
   const refusal = reader.text();
-  const reason = (reader.left > 0 ? REFUSAL_REASONS[reader.uint8()] : undefined) ?? "other";
+  const reason = (reader.remainingBytes > 0 ? REFUSAL_REASONS[reader.uint8()] : undefined) ?? "other";
   if (reader.wrong !== undefined) return undefined;
   return version > 0 ? { version } : { refusal: printable(refusal.slice(0, REFUSAL_TEXT_MAX)), reason };
 }
@@ -188,12 +188,14 @@ export function answerHello(
   }
   if (hello.from === own.memberId) return refused(`this member has the same id, ${hello.from}`);
   if (version < hello.versionMin || version < min)
-    return refused(`no common version: the caller supports ${hello.versionMin} to ${hello.versionMax}, the receiver ${min} to ${max}`);
+    return refused(
+      `no common version: the caller supports ${hello.versionMin} to ${hello.versionMax}, the receiver ${min} to ${max}`,
+    );
   return own.refuses(hello.from, version) ?? { version };
 }
 
 /** Refuses a peer whose negotiated `version` is below the cluster version. */
-export function tooOld(version: number, clusterVersion: number): HelloRefusal | undefined {
+export function refuseIfTooOld(version: number, clusterVersion: number): HelloRefusal | undefined {
   if (version >= clusterVersion) return undefined;
   return refused(
     `the cluster has version ${clusterVersion}, the refused member supports version ${version} only: start that member with a newer release`,

@@ -6,7 +6,7 @@ import type { NodeId } from "../../../raft/index.ts";
 import { systemClock } from "../system-clock.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";
 import type { FrameBudget } from "./frame-budget.ts";
-import { FRAME_BYTES_MAX, frameOf, PeerFrameReader } from "./frames.ts";
+import { encodeFrame, FRAME_BYTES_MAX, PeerFrameReader } from "./frames.ts";
 import {
   answerHello,
   type Hello,
@@ -23,7 +23,7 @@ import {
 } from "./hello.ts";
 import { ResponderProof } from "./proofs.ts";
 import type { Runtime } from "./runtime.ts";
-import { otherEnd } from "./sockets.ts";
+import { describeRemote } from "./sockets.ts";
 import type { StatisticsByPeer } from "./statistics.ts";
 
 /** The first bytes and the hello must arrive within this time. */
@@ -37,7 +37,7 @@ const ID_CHARACTERS_MAX = 40;
 const UNSENT_PONGS_MAX = 4096;
 
 const NO_SECRET = refused("members of this cluster share a secret: set --peer-secret-file");
-const OTHER_SECRET = refused("its --peer-secret-file does not match the secret of this cluster");
+const SECRET_MISMATCH = refused("its --peer-secret-file does not match the secret of this cluster");
 
 export interface IncomingOptions {
   /** This member's ids. They may change between the accepting of a connection and its hello. */
@@ -66,45 +66,46 @@ export interface IncomingOptions {
 
 /** Handles an accepted connection. */
 export function receiveConnection(socket: net.Socket, options: IncomingOptions): void {
-  let begin = Buffer.alloc(0);
+  let firstBytes = Buffer.alloc(0);
   // A deadline, not an idle timeout: a caller that trickles bytes must finish its hello in time, too.
-  const late = options.runtime.clock.after(HELLO_MS_MAX, () => socket.destroy());
-  socket.on("close", () => late.cancel());
+  const handshakeTimer = options.runtime.clock.after(HELLO_MS_MAX, () => socket.destroy());
+  socket.on("close", () => handshakeTimer.cancel());
   socket.on("error", () => undefined); // "close" follows, and the caller reconnects
-  const first = (chunk: Buffer): void => {
-    begin = Buffer.concat([begin, chunk]);
-    const seen = begin.subarray(0, PREAMBLE.length);
-    if (!PREAMBLE.subarray(0, seen.length).equals(seen)) return otherProtocol();
-    if (begin.length < PREAMBLE.length) return;
-    socket.off("data", first);
+  const detectProtocol = (chunk: Buffer): void => {
+    firstBytes = Buffer.concat([firstBytes, chunk]);
+    const seen = firstBytes.subarray(0, PREAMBLE.length);
+    if (!PREAMBLE.subarray(0, seen.length).equals(seen)) return handleOtherProtocol();
+    if (firstBytes.length < PREAMBLE.length) return;
+    socket.off("data", detectProtocol);
     const onHello: IncomingOptions["onHello"] = (hello, from, version) => {
-      late.cancel();
+      handshakeTimer.cancel();
       options.onHello(hello, from, version);
     };
-    new IncomingConnection(socket, { ...options, onHello }).receive(begin.subarray(PREAMBLE.length));
+    new IncomingConnection(socket, { ...options, onHello }).receive(firstBytes.subarray(PREAMBLE.length));
   };
-  const otherProtocol = (): void => {
-    socket.off("data", first);
-    if (options.onHttp === undefined || !/^[A-Z]/.test(begin.toString("latin1", 0, 1))) return void socket.destroy();
-    late.cancel();
+  const handleOtherProtocol = (): void => {
+    socket.off("data", detectProtocol);
+    if (options.onHttp === undefined || !/^[A-Z]/.test(firstBytes.toString("latin1", 0, 1)))
+      return void socket.destroy();
+    handshakeTimer.cancel();
     socket.pause();
-    socket.unshift(begin);
+    socket.unshift(firstBytes);
     options.onHttp(socket);
     // Not `process.nextTick`, which Jest's fake timers replace while a user's test simulates members.
     void Promise.resolve().then(() => socket.resume());
   };
-  socket.on("data", first);
+  socket.on("data", detectProtocol);
 }
 
 /** Sends the reason for the rejection, in HTTP or the peer protocol as appropriate, and closes the connection. */
 export function rejectConnection(socket: net.Socket, reason: string): void {
-  const late = systemClock.after(HELLO_MS_MAX, () => socket.destroy());
-  socket.on("close", () => late.cancel());
+  const closeTimer = systemClock.after(HELLO_MS_MAX, () => socket.destroy());
+  socket.on("close", () => closeTimer.cancel());
   socket.once("data", (first: Buffer) => {
     const isHttp = first[0] !== PREAMBLE[0];
     const http = `HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: ${Buffer.byteLength(reason)}\r\n\r\n${reason}`;
     // Keep reading: closing with unread bytes resets the connection, which would discard the response.
-    socket.resume().end(isHttp ? http : frameOf((writer) => writeHelloAnswer(writer, refused(reason))));
+    socket.resume().end(isHttp ? http : encodeFrame((writer) => writeHelloAnswer(writer, refused(reason))));
   });
 }
 
@@ -113,7 +114,7 @@ class IncomingConnection {
   private readonly options: IncomingOptions;
   private readonly reader = new PeerFrameReader({ bodyBytesMax: HELLO_BYTES_MAX });
   /** A caller that must still prove that it knows the secret. */
-  private candidate: { readonly hello: Hello; readonly proof: ResponderProof } | undefined;
+  private pendingAuth: { readonly hello: Hello; readonly proof: ResponderProof } | undefined;
   /** Set once the peer is accepted. */
   private hello: Hello | undefined;
   /** The peer's timestamp in the last pong, and the local time at which that pong was written. */
@@ -137,12 +138,12 @@ class IncomingConnection {
     if (this.hello !== undefined) this.options.statistics.of(this.hello.from).receivedBytes += chunk.length;
     for (const body of this.reader.push(chunk)) {
       if (this.hello !== undefined) this.receiveFrame(body, this.hello);
-      else if (this.candidate !== undefined) this.receiveProof(body, this.candidate);
+      else if (this.pendingAuth !== undefined) this.receiveProof(body, this.pendingAuth);
       else this.receiveHello(body);
       // Stop if the connection was closed or rejected. A peer gets only one handshake attempt per connection.
       if (this.socket.destroyed || this.socket.writableEnded) return;
     }
-    this.options.budget.hold(this.socket, this.reader.unfinishedBytes);
+    this.options.budget.setBufferedBytes(this.socket, this.reader.unfinishedBytes);
     if (this.reader.wrong !== undefined) this.disconnect(this.reader.wrong);
     else if (this.hello?.lane === "bulk") this.repeatPong();
   }
@@ -154,10 +155,10 @@ class IncomingConnection {
     if (secret !== undefined && hello.opening !== undefined) {
       const { runtime } = this.options;
       const proof = new ResponderProof(secret, this.socket, { opening: hello.opening, hello: body, runtime });
-      this.candidate = { hello, proof };
-      this.socket.write(frameOf((writer) => writeChallenge(writer, proof.challenge)));
+      this.pendingAuth = { hello, proof };
+      this.socket.write(encodeFrame((writer) => writeChallenge(writer, proof.challenge)));
     } else {
-      this.answer(hello, secret?.isRequired === true ? NO_SECRET : this.judge(hello));
+      this.answer(hello, secret?.isRequired === true ? NO_SECRET : this.checkHello(hello));
     }
   }
 
@@ -167,15 +168,15 @@ class IncomingConnection {
   ): void {
     const received = readProof(body);
     if (received === undefined) return this.disconnect("the peer sent no proof of the cluster secret");
-    this.answer(hello, proof.accepts(received) ? this.judge(hello) : OTHER_SECRET);
+    this.answer(hello, proof.accepts(received) ? this.checkHello(hello) : SECRET_MISMATCH);
   }
 
-  private judge(hello: Hello): HelloAnswer {
+  private checkHello(hello: Hello): HelloAnswer {
     return answerHello(hello, { ...this.options, ...this.options.ids() });
   }
 
   private answer(hello: Hello, answer: HelloAnswer): void {
-    const bytes = frameOf((writer) => writeHelloAnswer(writer, answer));
+    const bytes = encodeFrame((writer) => writeHelloAnswer(writer, answer));
     if ("refusal" in answer) {
       if (answer.reason !== "transient")
         this.options.onRefused(printable(hello.from.slice(0, ID_CHARACTERS_MAX)), {
@@ -188,7 +189,7 @@ class IncomingConnection {
     this.socket.write(bytes);
     this.closeWhenSilent();
     this.hello = hello;
-    this.reader.allow(FRAME_BYTES_MAX);
+    this.reader.setBodyLimit(FRAME_BYTES_MAX);
     this.options.onHello(hello, this.socket, answer.version);
   }
 
@@ -229,7 +230,7 @@ class IncomingConnection {
   private pong(sentMs: number): void {
     if (++this.unsentPongs > UNSENT_PONGS_MAX) return this.disconnect("the peer is not reading ping responses");
     this.lastPong = { sentMs, writtenMs: this.options.runtime.clock.now() };
-    const frame = frameOf((bytes) => {
+    const frame = encodeFrame((bytes) => {
       bytes.uint8(PONG);
       bytes.float64(sentMs);
     });
@@ -244,6 +245,6 @@ class IncomingConnection {
   }
 
   private get caller(): string {
-    return otherEnd(this.socket);
+    return describeRemote(this.socket);
   }
 }

@@ -5,14 +5,14 @@ import net from "node:net";
 import { type TestContext, test } from "node:test";
 import { RunClock } from "../../../../test/support/memory/clock.ts";
 import { FrameBudget } from "./frame-budget.ts";
-import { bodyOf, frameOf } from "./frames.ts";
+import { bodyOf, encodeFrame } from "./frames.ts";
 import { LANES, type LaneName, PING, PONG, PREAMBLE, PROTOCOL_VERSION, writeHello } from "./hello.ts";
 import { IncomingConnections } from "./incoming-connections.ts";
 import { NODE_RUNTIME } from "./runtime.ts";
 import { StatisticsByPeer } from "./statistics.ts";
 
 const PING_INTERVAL_MS = 100_000;
-const PING_FRAME = frameOf((writer) => {
+const PING_FRAME = encodeFrame((writer) => {
   writer.uint8(PING);
   writer.float64(0);
 });
@@ -43,7 +43,7 @@ function callee(t: TestContext) {
     const { mock } = t.mock.method(socket, "write", () => true);
     const receive = (...bytes: readonly Uint8Array[]) => socket.emit("data", Buffer.concat(bytes));
     const versions = { versionMin: PROTOCOL_VERSION.min, versionMax: PROTOCOL_VERSION.max };
-    const hello = frameOf((writer) => writeHello(writer, { clusterId: 7n, from: "b", to: "a", lane, ...versions }));
+    const hello = encodeFrame((writer) => writeHello(writer, { clusterId: 7n, from: "b", to: "a", lane, ...versions }));
     connections.accept(socket);
     receive(PREAMBLE, hello);
     assert.equal(mock.callCount(), 1, "the hello is answered");
@@ -68,7 +68,7 @@ test("a replaced peer connection is not reported as lost, but its replacement is
 
 test("only the bulk connection repeats the last pong while a long frame is arriving", (t) => {
   const { clock, call } = callee(t);
-  const long = frameOf((writer) => writer.text("entries"));
+  const long = encodeFrame((writer) => writer.text("entries"));
   const pongs = LANES.map((lane) => {
     const { receive, pongs } = call(lane);
     receive(PING_FRAME, long.subarray(0, -2));

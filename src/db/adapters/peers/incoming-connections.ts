@@ -5,7 +5,7 @@ import type { Hello, LaneName } from "./hello.ts";
 import { type IncomingOptions, receiveConnection } from "./incoming-connection.ts";
 
 /** Maximum of connections without a handshake, HTTP included. Beyond it the oldest is closed. */
-const UNKNOWN_MAX = 64;
+const UNIDENTIFIED_MAX = 64;
 
 const LOG_AGAIN_MS = 60_000;
 const LOGGED_MAX = 100;
@@ -28,10 +28,10 @@ export class IncomingConnections {
   private readonly options: IncomingConnectionsOptions;
   private readonly sockets = new Set<net.Socket>();
   /** Connections that have not completed a handshake, oldest first. */
-  private readonly unknown = new Set<net.Socket>();
+  private readonly unidentifiedSockets = new Set<net.Socket>();
   private readonly newest = new Map<string, PeerConnection>();
   /** Refusals that were logged, and when. */
-  private readonly logged = new Map<string, number>();
+  private readonly refusalLoggedAt = new Map<string, number>();
 
   constructor(options: IncomingConnectionsOptions) {
     this.options = options;
@@ -39,20 +39,20 @@ export class IncomingConnections {
 
   accept(socket: net.Socket): void {
     this.sockets.add(socket);
-    this.unknown.add(socket);
+    this.unidentifiedSockets.add(socket);
     socket.on("close", () => {
       this.sockets.delete(socket);
-      this.unknown.delete(socket);
+      this.unidentifiedSockets.delete(socket);
     });
-    const [oldest] = this.unknown;
-    if (oldest !== undefined && this.unknown.size > UNKNOWN_MAX) {
-      this.unknown.delete(oldest);
+    const [oldest] = this.unidentifiedSockets;
+    if (oldest !== undefined && this.unidentifiedSockets.size > UNIDENTIFIED_MAX) {
+      this.unidentifiedSockets.delete(oldest);
       oldest.destroy();
     }
     receiveConnection(socket, {
       ...this.options,
-      onRefused: (from, why) => this.refused(from, why),
-      onHello: ({ from, lane }, _, version) => this.greeted({ from, lane, socket, version }),
+      onRefused: (from, why) => this.logRefusal(from, why),
+      onHello: ({ from, lane }, _, version) => this.registerConnection({ from, lane, socket, version }),
     });
   }
 
@@ -66,10 +66,10 @@ export class IncomingConnections {
     for (const socket of this.sockets) socket.destroy();
   }
 
-  private greeted(connection: PeerConnection): void {
+  private registerConnection(connection: PeerConnection): void {
     const { socket } = connection;
     const place = keyOf(connection);
-    this.unknown.delete(socket);
+    this.unidentifiedSockets.delete(socket);
     this.newest.get(place)?.socket.destroy();
     this.newest.set(place, connection);
     socket.on("close", () => {
@@ -81,13 +81,14 @@ export class IncomingConnections {
   }
 
   /** Refused callers keep retrying, so each refusal is logged at most once per minute. */
-  private refused(from: NodeId, { caller, refusal }: { readonly caller: string; readonly refusal: string }): void {
-    const said = `${from}: ${refusal}`;
+  private logRefusal(from: NodeId, { caller, refusal }: { readonly caller: string; readonly refusal: string }): void {
+    const description = `${from}: ${refusal}`;
     const now = this.options.runtime.clock.now();
-    for (const [text, loggedMs] of this.logged) if (now - loggedMs > LOG_AGAIN_MS) this.logged.delete(text);
-    if (this.logged.has(said) || this.logged.size >= LOGGED_MAX) return;
-    this.logged.set(said, now);
-    this.options.log("warn", `refused a connection from ${caller}, member ${said}`);
+    for (const [text, loggedMs] of this.refusalLoggedAt)
+      if (now - loggedMs > LOG_AGAIN_MS) this.refusalLoggedAt.delete(text);
+    if (this.refusalLoggedAt.has(description) || this.refusalLoggedAt.size >= LOGGED_MAX) return;
+    this.refusalLoggedAt.set(description, now);
+    this.options.log("warn", `refused a connection from ${caller}, member ${description}`);
   }
 }
 

@@ -2,7 +2,7 @@
 export { ClusterSecret, randomNonce } from "./cluster-secret.ts";
 export { bodyOf, PeerFrameReader } from "./frames.ts";
 export { type LaneName, PING, PONG, PREAMBLE, readHello } from "./hello.ts";
-export { KnownMembers, locatedMembers } from "./known-members.ts";
+export { KnownMembers, membersWithAddresses } from "./known-members.ts";
 export { decodeMessage } from "./message-codec.ts";
 export { NODE_RUNTIME, type Runtime } from "./runtime.ts";
 export { type Address, ListenError, type PeerSockets, peerAddressOf } from "./sockets.ts";

@@ -39,9 +39,9 @@ export interface KnownMembersOptions {
 
 export class KnownMembers {
   readonly #options: KnownMembersOptions;
-  #introduced: readonly ClusterMember[] = [];
-  #askedMs = Number.NEGATIVE_INFINITY;
-  #isAsking = false;
+  #reportedMembers: readonly ClusterMember[] = [];
+  #lastLookupMs = Number.NEGATIVE_INFINITY;
+  #isLookingUp = false;
   /** The last id that was looked up and is in no list. */
   #unknownId: string | undefined;
 
@@ -52,7 +52,7 @@ export class KnownMembers {
   /** Members that are not in this member's log yet, but that its peers have listed. */
   get introduced(): readonly ClusterMember[] {
     const known = new Set(this.#options.members().map(({ id }) => id));
-    return this.#introduced.filter(({ id }) => !known.has(id) && !this.#options.wasRemoved(id));
+    return this.#reportedMembers.filter(({ id }) => !known.has(id) && !this.#options.wasRemoved(id));
   }
 
   /** Returns the reason to reject a peer with this ID, or undefined if the peer is a member. */
@@ -69,21 +69,24 @@ export class KnownMembers {
   }
 
   async #lookUp(from: string): Promise<void> {
-    if (this.#isAsking || this.#options.clock.now() - this.#askedMs < LOOKUP_INTERVAL_MS) return;
-    this.#isAsking = true;
+    if (this.#isLookingUp || this.#options.clock.now() - this.#lastLookupMs < LOOKUP_INTERVAL_MS) return;
+    this.#isLookingUp = true;
     const answers = await this.#options.ask(this.#options.members().flatMap(({ peerUrls }) => peerUrls));
-    this.#isAsking = false;
-    this.#askedMs = this.#options.clock.now();
+    this.#isLookingUp = false;
+    this.#lastLookupMs = this.#options.clock.now();
     const ofCluster = answers.filter(({ clusterId }) => clusterId === this.#options.clusterId());
     // A member that has just joined doesn't list even itself, so its list rules out no caller.
     const informed = ofCluster.filter(({ memberId, members }) => members.some(({ id }) => id === (memberId ?? id)));
-    const isAnswered = informed.some(({ memberId }) => memberId !== this.#options.memberId());
+    const hasPeerList = informed.some(({ memberId }) => memberId !== this.#options.memberId());
     const isAlone = this.#options.members().every(({ id }) => id === this.#options.memberId());
-    const callers = isAnswered || isAlone ? [] : [...this.#introduced, memberWithoutUrls(memberIdOf(from))];
-    this.#introduced = [
-      ...new Map([...callers, ...ofCluster.flatMap(({ members }) => members)].map((each) => [each.id, each])).values(),
+    const unconfirmedMembers =
+      hasPeerList || isAlone ? [] : [...this.#reportedMembers, memberWithoutUrls(memberIdOf(from))];
+    this.#reportedMembers = [
+      ...new Map(
+        [...unconfirmedMembers, ...ofCluster.flatMap(({ members }) => members)].map((each) => [each.id, each]),
+      ).values(),
     ];
-    this.#unknownId = this.#introduced.some(({ id }) => id === memberIdOf(from)) ? undefined : from;
+    this.#unknownId = this.#reportedMembers.some(({ id }) => id === memberIdOf(from)) ? undefined : from;
     this.#options.onChange();
   }
 }
@@ -92,7 +95,7 @@ export class KnownMembers {
  * Returns the applied `members` with their addresses. Until they include this member's own address, the members found
  * while joining are added, because a restored store has IDs but no URLs yet.
  */
-export function locatedMembers(
+export function membersWithAddresses(
   members: readonly MemberAddress[],
   { memberId, foundMembers }: { readonly memberId: bigint; readonly foundMembers: readonly MemberAddress[] },
 ): readonly MemberAddress[] {

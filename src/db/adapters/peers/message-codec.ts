@@ -37,7 +37,7 @@ export function decodeMessage(
   const number = reader.uint8();
   const message = readMessage(reader, number, envelope);
   if (message === undefined) return { wrong: `unknown message type ${number}` };
-  if (reader.left > 0) reader.fail("unexpected trailing bytes");
+  if (reader.remainingBytes > 0) reader.fail("unexpected trailing bytes");
   return reader.wrong === undefined ? { message } : { wrong: `message of type ${number}: ${reader.wrong}` };
 }
 

@@ -15,11 +15,11 @@ import { ByteReader, type Clock, type Timer } from "../../../base/index.ts";
 import type { NodeId } from "../../../raft/index.ts";
 import type { PeerMessage } from "../../replica/index.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";
-import { isConnectionRefused, problemOf, setConnectTimeout } from "./connecting.ts";
+import { describeSocketError, isConnectionRefused, setConnectTimeout } from "./connecting.ts";
 import type { FrameBudget } from "./frame-budget.ts";
-import { bodyOf, FRAME_OVERHEAD_BYTES, frameOf, PeerFrameReader } from "./frames.ts";
+import { bodyOf, encodeFrame, FRAME_OVERHEAD_BYTES, PeerFrameReader } from "./frames.ts";
 import {
-  BOTH_WAYS_VERSION,
+  BIDIRECTIONAL_VERSION,
   type Challenge,
   type Hello,
   type LaneName,
@@ -29,7 +29,7 @@ import {
   PROTOCOL_VERSION,
   readChallenge,
   readHelloAnswer,
-  tooOld,
+  refuseIfTooOld,
   writeHello,
   writeProof,
 } from "./hello.ts";
@@ -38,7 +38,7 @@ import type { ReturnPath } from "./return-path.ts";
 import type { Runtime } from "./runtime.ts";
 import { SendQueue, type SendQueueOptions } from "./send-queue.ts";
 import { SilenceWatch } from "./silence-watch.ts";
-import { type Address, otherEnd, type PeerSockets } from "./sockets.ts";
+import { type Address, describeRemote, type PeerSockets } from "./sockets.ts";
 
 const FIRST_BACKOFF_MS = 50;
 /** Well below an election timeout: messages are lost while a lane waits, and a lost vote costs a whole timeout. */
@@ -48,13 +48,13 @@ const REFUSED_BACKOFF_MS_MAX = 80;
 /** A connection that lasts this long counts as steady. */
 const STEADY_MS = 2000;
 /** The timeout for sending what was written before `close`. */
-const LAST_BYTES_MS = 500;
+const CLOSE_TIMEOUT_MS = 500;
 
 /** etcd's log message. Before a restart, the script in Bitnami's image waits for it to appear in the log. */
 const ETCD_CONNECTED = "established TCP streaming connection with remote peer";
 const NO_PROOF = "the peer did not prove that it knows the cluster secret: set --peer-secret-file on that member";
-const OTHER_SECRET = "its --peer-secret-file does not match the secret of this member";
-const SILENCE: Readonly<Record<LaneName, string>> = {
+const SECRET_MISMATCH = "its --peer-secret-file does not match the secret of this member";
+const SILENCE_MESSAGES: Readonly<Record<LaneName, string>> = {
   urgent: "the peer stopped responding",
   bulk: "the peer stopped responding on the connection for entries; if only that one keeps failing, check the MTU",
 };
@@ -108,17 +108,17 @@ export class OutgoingLane {
   private returnPath: ReturnPath | undefined;
   /** The connection that the last messages were written to. */
   private lastRoute: net.Socket | undefined;
-  private retry: Timer | undefined;
-  private watch: Timer | undefined;
+  private retryTimer: Timer | undefined;
+  private pingTimer: Timer | undefined;
   private backoffMs = FIRST_BACKOFF_MS;
   /** The state of a handshake in progress. */
-  private greeting: { readonly hello: Uint8Array; readonly proof: InitiatorProof | undefined } | undefined;
+  private handshake: { readonly hello: Uint8Array; readonly proof: InitiatorProof | undefined } | undefined;
   private _readySince: number | undefined;
-  private heardMs = Number.NEGATIVE_INFINITY;
+  private lastReceivedMs = Number.NEGATIVE_INFINITY;
   /** Set while the connection is ready. */
   private silence: SilenceWatch | undefined;
   /** Set while the connection is ready but not steady yet. */
-  private settling: Timer | undefined;
+  private steadyTimer: Timer | undefined;
   /** The version agreed on with the peer, and the cluster's minimum. */
   private version = 0;
   private clusterVersion: number;
@@ -140,8 +140,8 @@ export class OutgoingLane {
 
   /** The time since data last arrived from the peer, or undefined if there is no connection. */
   get silentForMs(): number | undefined {
-    const heardMs = this.state === "ready" ? this.heardMs : this.returnPath?.heardMs;
-    return heardMs === undefined ? undefined : this.clock.now() - heardMs;
+    const lastReceivedMs = this.state === "ready" ? this.lastReceivedMs : this.returnPath?.lastReceivedMs;
+    return lastReceivedMs === undefined ? undefined : this.clock.now() - lastReceivedMs;
   }
 
   /** Whether messages are dropped: there is no connection, and none is being made at the moment. */
@@ -204,14 +204,14 @@ export class OutgoingLane {
   close(): void {
     const socket = this.socket;
     const wasReady = this.state === "ready";
-    this.drop();
+    this.clearConnection();
     this.state = "closed";
     this.returnPath = undefined;
-    this.retry?.cancel();
+    this.retryTimer?.cancel();
     if (socket === undefined) return;
     if (!wasReady) return void socket.destroy();
-    const late = this.clock.after(LAST_BYTES_MS, () => socket.destroy());
-    socket.end().once("close", () => late.cancel());
+    const closeTimer = this.clock.after(CLOSE_TIMEOUT_MS, () => socket.destroy());
+    socket.end().once("close", () => closeTimer.cancel());
   }
 
   /**
@@ -220,12 +220,12 @@ export class OutgoingLane {
    */
   private route(): net.Socket | undefined {
     const path = this.returnPath;
-    const stays = path?.lane === "bulk" && path.socket === this.lastRoute && path.activeSince !== undefined;
-    return this.state === "ready" && !stays ? this.socket : path?.socket;
+    const staysOnReturnPath = path?.lane === "bulk" && path.socket === this.lastRoute && path.activeSince !== undefined;
+    return this.state === "ready" && !staysOnReturnPath ? this.socket : path?.socket;
   }
 
   private connect(): void {
-    this.retry?.cancel();
+    this.retryTimer?.cancel();
     const address = this.addresses[this.attempt++ % Math.max(1, this.addresses.length)];
     if (address === undefined) return this.waitAndRetry();
     this.called = address;
@@ -237,7 +237,7 @@ export class OutgoingLane {
     let problem: string | undefined = "the peer closed the connection";
     socket.on("data", (chunk) => {
       if (this.socket === socket) {
-        this.heardMs = this.clock.now();
+        this.lastReceivedMs = this.clock.now();
         this.silence?.heard();
       }
       for (const body of reader.push(chunk)) {
@@ -245,24 +245,24 @@ export class OutgoingLane {
         if (this.state === "ready") this.receive(socket, body);
         else this.receiveAnswer(socket, body, cancelConnectTimeout);
       }
-      this.options.budget.hold(socket, reader.unfinishedBytes);
+      this.options.budget.setBufferedBytes(socket, reader.unfinishedBytes);
       if (reader.wrong !== undefined) socket.destroy(new Error(reader.wrong));
     });
     socket.on("error", (error) => {
-      problem = error === TRANSIENT ? undefined : problemOf(error);
+      problem = error === TRANSIENT ? undefined : describeSocketError(error);
       if (!isConnectionRefused(error)) return;
       this.backoffMs = Math.min(this.backoffMs, REFUSED_BACKOFF_MS_MAX);
       if (address === this.reached) this.options.onRefused?.();
     });
     socket.on("close", () => {
-      if (this.socket === socket) this.lost(problem);
+      if (this.socket === socket) this.handleDisconnect(problem);
     });
   }
 
   private sayHello(socket: net.Socket): void {
     const { clusterId, from, to, lane, secret, runtime } = this.options;
-    const known = secret();
-    const proof = known && new InitiatorProof(known, socket, runtime);
+    const clusterSecret = secret();
+    const proof = clusterSecret && new InitiatorProof(clusterSecret, socket, runtime);
     const hello: Hello = {
       clusterId,
       from,
@@ -272,8 +272,8 @@ export class OutgoingLane {
       versionMax: PROTOCOL_VERSION.max,
       opening: proof?.opening,
     };
-    const frame = frameOf((bytes) => writeHello(bytes, hello));
-    this.greeting = { hello: bodyOf(frame), proof };
+    const frame = encodeFrame((bytes) => writeHello(bytes, hello));
+    this.handshake = { hello: bodyOf(frame), proof };
     socket.write(Buffer.concat([PREAMBLE, frame]));
   }
 
@@ -282,7 +282,7 @@ export class OutgoingLane {
     if (challenge !== undefined) return this.prove(socket, challenge);
     const answer = readHelloAnswer(body);
     if (answer === undefined) return void socket.destroy(new Error("the peer uses a different protocol"));
-    const isUnverified = this.greeting?.proof?.isUnverified === true;
+    const isUnverified = this.handshake?.proof?.isUnverified === true;
     if (isUnverified && !("refusal" in answer)) return void socket.destroy(new Error(NO_PROOF));
     if ("refusal" in answer) {
       if (answer.reason === "removed" && !isUnverified) this.options.onRemoved();
@@ -292,54 +292,55 @@ export class OutgoingLane {
     }
     cancelConnectTimeout();
     this.version = answer.version;
-    if (this.requireVersion()) this.ready(socket);
+    if (this.requireVersion()) this.becomeReady(socket);
   }
 
   private prove(socket: net.Socket, challenge: Challenge): void {
-    const { hello, proof } = this.greeting ?? {};
+    const { hello, proof } = this.handshake ?? {};
     const answer = hello && proof?.answer(challenge, hello);
-    if (answer === undefined) return void socket.destroy(new Error(OTHER_SECRET));
+    if (answer === undefined) return void socket.destroy(new Error(SECRET_MISMATCH));
     if (proof?.isProven === false)
       this.logOnce(
         "warn",
-        `${this.options.describePeer()}: ${OTHER_SECRET}. It is accepted because of --peer-allow-insecure`,
+        `${this.options.describePeer()}: ${SECRET_MISMATCH}. It is accepted because of --peer-allow-insecure`,
       );
-    socket.write(frameOf((bytes) => writeProof(bytes, ...answer)));
+    socket.write(encodeFrame((bytes) => writeProof(bytes, ...answer)));
   }
 
   /** Closes the connection and returns false if the peer is too old for the cluster. */
   private requireVersion(): boolean {
-    const problem = tooOld(this.version, this.clusterVersion);
+    const problem = refuseIfTooOld(this.version, this.clusterVersion);
     if (problem !== undefined) this.socket?.destroy(new Error(problem.refusal));
     return problem === undefined;
   }
 
-  private ready(socket: net.Socket): void {
+  private becomeReady(socket: net.Socket): void {
     const { lane, to } = this.options;
     this.state = "ready";
     this.reached = this.called;
     this._readySince = this.clock.now();
-    this.settling = this.clock.after(STEADY_MS, () => this.settled());
+    this.steadyTimer = this.clock.after(STEADY_MS, () => this.markSteady());
     this.options.onVersion(this.version);
-    if (lane === "urgent") this.logOnce("info", `connected to peer ${to} at ${otherEnd(socket)} (${ETCD_CONNECTED})`);
+    if (lane === "urgent")
+      this.logOnce("info", `connected to peer ${to} at ${describeRemote(socket)} (${ETCD_CONNECTED})`);
     const silence = new SilenceWatch(this.version);
     this.silence = silence;
-    this.watch = this.clock.every(this.options.pingIntervalMs, () => this.ping(socket, silence));
+    this.pingTimer = this.clock.every(this.options.pingIntervalMs, () => this.ping(socket, silence));
     this.ping(socket, silence);
     this.flush();
   }
 
-  private settled(): void {
-    this.settling = undefined;
+  private markSteady(): void {
+    this.steadyTimer = undefined;
     this.backoffMs = FIRST_BACKOFF_MS;
     this.options.logged.clear();
   }
 
   private ping(socket: net.Socket, silence: SilenceWatch): void {
-    silence.pinged(socket.bytesWritten);
-    if (silence.isDead) return void socket.destroy(new Error(SILENCE[this.options.lane]));
+    silence.recordPing(socket.bytesWritten);
+    if (silence.isDead) return void socket.destroy(new Error(SILENCE_MESSAGES[this.options.lane]));
     socket.write(
-      frameOf((bytes) => {
+      encodeFrame((bytes) => {
         bytes.uint8(PING);
         bytes.float64(this.clock.now());
       }),
@@ -347,7 +348,7 @@ export class OutgoingLane {
   }
 
   private receive(socket: net.Socket, body: Uint8Array): void {
-    if (body[0] === PONG || this.version < BOTH_WAYS_VERSION) return this.receivePong(socket, body);
+    if (body[0] === PONG || this.version < BIDIRECTIONAL_VERSION) return this.receivePong(socket, body);
     this.options.statistics.receivedBytes += FRAME_OVERHEAD_BYTES + body.length;
     const problem = this.options.onFrame(body);
     if (problem !== undefined) socket.destroy(new Error(problem));
@@ -359,18 +360,18 @@ export class OutgoingLane {
     const ms = this.clock.now() - sentMs;
     if (kind !== PONG || reader.wrong !== undefined || ms < 0)
       return void socket.destroy(new Error("the peer sent an invalid ping response"));
-    this.silence?.answered();
+    this.silence?.recordPong();
     if (this.options.lane === "urgent") this.options.onRoundTrip(ms / 1000);
   }
 
   /** `problem` is undefined for a transient refusal, which isn't logged. */
-  private lost(problem: string | undefined): void {
+  private handleDisconnect(problem: string | undefined): void {
     const { describePeer, statistics } = this.options;
     const wasReady = this.state === "ready";
     // Back off if connections keep breaking at once. The cause is then persistent, such as two processes with the same
     // member id.
-    const wasSteady = wasReady && this.settling === undefined;
-    this.drop();
+    const wasSteady = wasReady && this.steadyTimer === undefined;
+    this.clearConnection();
     if (wasReady) this.options.onEnded?.();
     statistics.sendFailures++;
     if (wasReady && this.options.lane === "urgent") statistics.disconnects++;
@@ -380,9 +381,9 @@ export class OutgoingLane {
     else this.waitAndRetry();
   }
 
-  private drop(): void {
-    this.watch?.cancel();
-    this.settling?.cancel();
+  private clearConnection(): void {
+    this.pingTimer?.cancel();
+    this.steadyTimer?.cancel();
     this.socket = undefined;
     this._readySince = undefined;
     this.silence = undefined;
@@ -399,7 +400,7 @@ export class OutgoingLane {
   private waitAndRetry(): void {
     this.state = "waiting";
     const jitter = 0.8 + 0.4 * (this.options.runtime.randomBytes(1).readUInt8() / 256);
-    this.retry = this.clock.after(this.backoffMs * jitter, () => this.connect());
+    this.retryTimer = this.clock.after(this.backoffMs * jitter, () => this.connect());
     this.backoffMs = Math.min(this.backoffMs * 2, BACKOFF_MS_MAX);
   }
 }

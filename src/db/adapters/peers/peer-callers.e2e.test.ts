@@ -16,8 +16,8 @@ import { eventually } from "../../../../test/support/eventually.ts";
 import { Prng } from "../../../base/index.ts";
 import { NEWEST_VERSION } from "../../replica/index.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
-import { bodyOf, frameOf, PeerFrameReader } from "./frames.ts";
-import { type Opening, PING, PREAMBLE, readChallenge, writeHello, writeHelloAnswer, writeProof } from "./hello.ts";
+import { bodyOf, encodeFrame, PeerFrameReader } from "./frames.ts";
+import { type AuthOpening, PING, PREAMBLE, readChallenge, writeHello, writeHelloAnswer, writeProof } from "./hello.ts";
 import { encodeMessage } from "./message-codec.ts";
 
 const seed = process.env["KEELSON_SEED"] ?? "1";
@@ -32,7 +32,7 @@ test("a version 3 peer that cannot be dialed receives entries over its only inco
   const entry = heartbeat("a", "b", 1, 100);
   a.transport.send([entry]);
   await eventually("the entry arrives", () => bodies.length === 2);
-  assert.deepEqual(Buffer.from(bodies[1] ?? []), bodyOf(frameOf((writer) => encodeMessage(writer, entry))));
+  assert.deepEqual(Buffer.from(bodies[1] ?? []), bodyOf(encodeFrame((writer) => encodeMessage(writer, entry))));
 });
 
 test("an unresponsive peer is disconnected, even while messages are being sent on its connection", async (t) => {
@@ -49,7 +49,7 @@ test("an unresponsive peer is disconnected, even while messages are being sent o
 test("a peer that sends pings without reading the responses is disconnected", async (t) => {
   const a = await start(t, "a", { clusterId: 1n });
   const socket = callAs(t, a, NEWEST_VERSION);
-  const ping = frameOf((writer) => {
+  const ping = encodeFrame((writer) => {
     writer.uint8(PING);
     writer.float64(0);
   });
@@ -130,7 +130,7 @@ test(`with a cluster secret, peer messages are accepted only after a valid proof
       ...wrongProofs.map(proofFrame),
       flipped(proofFrame(right), random),
       helloFrame(undefined),
-      frameOf((writer) => writeHelloAnswer(writer, { version: NEWEST_VERSION })),
+      encodeFrame((writer) => writeHelloAnswer(writer, { version: NEWEST_VERSION })),
       randomBytes(random, 41),
     ];
     const isRight = round % 10 === 0;
@@ -139,7 +139,7 @@ test(`with a cluster secret, peer messages are accepted only after a valid proof
     const frames = isRight ? [proofFrame(right)] : Array.from({ length: count }, () => random.pick(wrongFrames));
     // There is one attempt: the right proof comes too late after a wrong one.
     if (round % 10 === 5) frames.splice(0, frames.length, proofFrame(theirs), proofFrame(right));
-    socket.end(Buffer.concat([...frames, frameOf((writer) => encodeMessage(writer, heartbeat("b", "a", round)))]));
+    socket.end(Buffer.concat([...frames, encodeFrame((writer) => encodeMessage(writer, heartbeat("b", "a", round)))]));
     await closed;
     earlier = right;
   }
@@ -198,15 +198,15 @@ async function challenged({ url }: Member, random: Prng) {
   return { socket, closed, parts: [bodyOf(hello), challenge.random, new Uint8Array(0)], theirs: challenge.proofs[0] };
 }
 
-function helloFrame(opening: Opening | undefined, versionMax = NEWEST_VERSION): Buffer {
+function helloFrame(opening: AuthOpening | undefined, versionMax = NEWEST_VERSION): Buffer {
   const versions = { versionMin: 1, versionMax };
-  return frameOf((writer) =>
+  return encodeFrame((writer) =>
     writeHello(writer, { clusterId: 1n, from: "b", to: "a", lane: "urgent", ...versions, opening }),
   );
 }
 
 function proofFrame(proof: Uint8Array): Buffer {
-  return frameOf((writer) => writeProof(writer, proof));
+  return encodeFrame((writer) => writeProof(writer, proof));
 }
 
 function randomBytes(random: Prng, length: number): Buffer {

@@ -3,7 +3,7 @@
 import type net from "node:net";
 import { TLSSocket } from "node:tls";
 import { type ClusterSecret, type Proofs, randomNonce } from "./cluster-secret.ts";
-import type { Challenge, Opening } from "./hello.ts";
+import type { AuthOpening, Challenge } from "./hello.ts";
 import type { Runtime } from "./runtime.ts";
 
 /**
@@ -15,7 +15,7 @@ const CHANNEL_BYTES = 32;
 
 /** The side of the member that opens the connection. */
 export class InitiatorProof {
-  readonly opening: Opening;
+  readonly opening: AuthOpening;
   readonly #secret: ClusterSecret;
   readonly #socket: net.Socket;
   #isProven = false;
@@ -41,7 +41,7 @@ export class InitiatorProof {
    * `hello` is the message as it was sent.
    */
   answer({ random, proofs }: Challenge, hello: Uint8Array): Proofs | undefined {
-    const parts = [hello, random, channelOf(this.#socket, this.opening)];
+    const parts = [hello, random, channelBindingOf(this.#socket, this.opening)];
     this.#isProven = this.#secret.isProvenByMember(proofs, { role: "called", parts });
     return this.isUnverified ? undefined : this.#secret.proveAsMember({ role: "caller", parts });
   }
@@ -57,11 +57,11 @@ export class ResponderProof {
   constructor(
     secret: ClusterSecret,
     socket: net.Socket,
-    { opening, hello, runtime }: { opening: Opening; hello: Uint8Array; runtime: Runtime },
+    { opening, hello, runtime }: { opening: AuthOpening; hello: Uint8Array; runtime: Runtime },
   ) {
     const random = randomNonce(runtime);
     this.#secret = secret;
-    this.#parts = [hello, random, channelOf(socket, opening)];
+    this.#parts = [hello, random, channelBindingOf(socket, opening)];
     this.challenge = { random, proofs: secret.proveAsMember({ role: "called", parts: this.#parts }) };
   }
 
@@ -71,7 +71,7 @@ export class ResponderProof {
   }
 }
 
-function channelOf(socket: net.Socket, { isBound }: Opening): Uint8Array {
+function channelBindingOf(socket: net.Socket, { isBound }: AuthOpening): Uint8Array {
   if (!isBound || !(socket instanceof TLSSocket)) return new Uint8Array(0);
   return socket.exportKeyingMaterial(CHANNEL_BYTES, CHANNEL_LABEL, Buffer.alloc(0));
 }

@@ -208,20 +208,27 @@ function writeInstallSnapshot(writer: ByteWriter, message: InstallSnapshot): voi
 }
 
 function readInstallSnapshot(reader: ByteReader, envelope: RaftEnvelope): InstallSnapshot {
-  const proof = { sentAt: reader.finite(), round: reader.integer() };
-  const place = { lastIncludedIndex: reader.integer(), lastIncludedTerm: reader.integer() };
+  const heartbeatFields = { sentAt: reader.finite(), round: reader.integer() };
+  const lastIncluded = { lastIncludedIndex: reader.integer(), lastIncludedTerm: reader.integer() };
   const span = { offset: reader.integer(), totalBytes: reader.integer() };
   const membership = readMembership(reader);
   const chunk = reader.bytes();
   if (span.offset + chunk.length > span.totalBytes) reader.fail("a chunk extends past the end of its snapshot");
-  return { type: "InstallSnapshot", ...envelope, ...proof, ...place, membership, ...span, chunk };
+  return { type: "InstallSnapshot", ...envelope, ...heartbeatFields, ...lastIncluded, membership, ...span, chunk };
 }
 
 function readInstallSnapshotResponse(reader: ByteReader, envelope: RaftEnvelope): InstallSnapshotResponse {
-  const proof = { sentAt: reader.finite(), round: reader.integer() };
-  const place = { lastIncludedIndex: reader.integer(), nextOffset: reader.integer() };
+  const heartbeatFields = { sentAt: reader.finite(), round: reader.integer() };
+  const progress = { lastIncludedIndex: reader.integer(), nextOffset: reader.integer() };
   const matchIndex = reader.integer();
-  return { type: "InstallSnapshotResponse", ...envelope, ...proof, ...place, done: reader.boolean(), matchIndex };
+  return {
+    type: "InstallSnapshotResponse",
+    ...envelope,
+    ...heartbeatFields,
+    ...progress,
+    done: reader.boolean(),
+    matchIndex,
+  };
 }
 
 function writeMembership(writer: ByteWriter, membership: Membership): void {

@@ -81,13 +81,13 @@ export function readReplicaMessage(
 ): ReplicaMessage {
   switch (type) {
     case "ProposalsForwarded": {
-      const place = { term: reader.integer(), incarnation: reader.integer(), batch: reader.integer() };
-      return { type, ...envelope, ...place, proposals: reader.list(() => reader.bytes()) };
+      const header = { term: reader.integer(), incarnation: reader.integer(), batch: reader.integer() };
+      return { type, ...envelope, ...header, proposals: reader.list(() => reader.bytes()) };
     }
     case "ProposalsRefused": {
-      const place = { term: reader.integer(), incarnation: reader.integer(), batch: reader.integer() };
+      const header = { term: reader.integer(), incarnation: reader.integer(), batch: reader.integer() };
       const refusals = reader.list(() => ({ id: reader.integer(), reason: readReason(reader) }));
-      return { type, ...envelope, ...place, refusals };
+      return { type, ...envelope, ...header, refusals };
     }
     case "LeasesAsked": {
       const incarnation = reader.integer();
@@ -110,8 +110,8 @@ export function readReplicaMessage(
     case "StoreChunk":
       return { type, ...envelope, ...readStoreChunk(reader) };
     case "StoreChunkResponse": {
-      const place = { term: reader.integer(), stream: reader.integer(), nextSequence: reader.integer() };
-      return { type, ...envelope, ...place, state: reader.oneOf(STREAM_STATES) };
+      const header = { term: reader.integer(), stream: reader.integer(), nextSequence: reader.integer() };
+      return { type, ...envelope, ...header, state: reader.oneOf(STREAM_STATES) };
     }
     case "ClockReported":
       return { type, ...envelope, term: reader.integer(), timeMs: reader.integer() };
@@ -165,8 +165,8 @@ function writeStoreChunk(writer: ByteWriter, message: StoreChunk): void {
 }
 
 function readStoreChunk(reader: ByteReader): Omit<StoreChunk, "type" | "from" | "to"> {
-  const place = { term: reader.integer(), stream: reader.integer(), sequence: reader.integer() };
+  const header = { term: reader.integer(), stream: reader.integer(), sequence: reader.integer() };
   const appliedIndex = reader.integer();
   const isLast = reader.boolean();
-  return { ...place, appliedIndex, isLast, chunk: reader.bytes() };
+  return { ...header, appliedIndex, isLast, chunk: reader.bytes() };
 }

@@ -3,7 +3,7 @@
 
 import type net from "node:net";
 import type { Clock } from "../../../base/index.ts";
-import { BOTH_WAYS_VERSION, LANES, type LaneName, OPEN_BULK_VERSION } from "./hello.ts";
+import { BIDIRECTIONAL_VERSION, LANES, type LaneName, OPEN_BULK_VERSION } from "./hello.ts";
 import type { PeerConnection } from "./incoming-connections.ts";
 
 /**
@@ -12,7 +12,7 @@ import type { PeerConnection } from "./incoming-connections.ts";
  */
 export function lanesReturningOn({ lane, version }: PeerConnection): readonly LaneName[] {
   if (version >= OPEN_BULK_VERSION) return [lane];
-  return version >= BOTH_WAYS_VERSION && lane === "urgent" ? LANES : [];
+  return version >= BIDIRECTIONAL_VERSION && lane === "urgent" ? LANES : [];
 }
 
 export class ReturnPath {
@@ -23,7 +23,7 @@ export class ReturnPath {
   private readonly clock: Clock;
   private sinceMs: number;
   /** When data last arrived. */
-  heardMs: number;
+  lastReceivedMs: number;
 
   /** The peer sends pings, so it is considered inactive after `silenceMsMax` without any data. */
   constructor({ socket, lane }: PeerConnection, silenceMsMax: number, clock: Clock) {
@@ -32,15 +32,15 @@ export class ReturnPath {
     this.silenceMsMax = silenceMsMax;
     this.clock = clock;
     this.sinceMs = clock.now();
-    this.heardMs = this.sinceMs;
+    this.lastReceivedMs = this.sinceMs;
     socket.on("data", () => {
       if (this.activeSince === undefined) this.sinceMs = clock.now();
-      this.heardMs = clock.now();
+      this.lastReceivedMs = clock.now();
     });
   }
 
   /** Since when data has been arriving without interruption; undefined if the peer is silent. */
   get activeSince(): number | undefined {
-    return this.clock.now() - this.heardMs > this.silenceMsMax ? undefined : this.sinceMs;
+    return this.clock.now() - this.lastReceivedMs > this.silenceMsMax ? undefined : this.sinceMs;
   }
 }

@@ -5,7 +5,7 @@ import { SilenceWatch } from "./silence-watch.ts";
 /** Counts pings until the connection is declared dead. `written` returns the bytes written before each ping. */
 function pingsUntilDead(watch: SilenceWatch, written: (ping: number) => number): number {
   let pings = 0;
-  while (!watch.isDead) watch.pinged(written(++pings));
+  while (!watch.isDead) watch.recordPing(written(++pings));
   return pings;
 }
 
@@ -21,8 +21,8 @@ test("a version 3 peer's ping timeout is extended, up to a limit, for the bytes 
   assert.equal(pingsUntilDead(new SilenceWatch(3), entry), 48);
   assert.equal(pingsUntilDead(new SilenceWatch(3), window), 66);
   const watch = new SilenceWatch(3);
-  watch.pinged(entry());
+  watch.recordPing(entry());
   watch.heard();
-  watch.answered();
+  watch.recordPong();
   assert.equal(pingsUntilDead(watch, entry), 6);
 });

@@ -32,7 +32,7 @@ export class SilenceWatch {
   }
 
   /** Records a ping. `bytesWritten` is the total number of bytes written to the connection before it. */
-  pinged(bytesWritten: number): void {
+  recordPing(bytesWritten: number): void {
     this.silentPings++;
     this.bytesAhead?.push(bytesWritten - this.bytesWritten);
     this.bytesWritten = bytesWritten;
@@ -44,7 +44,7 @@ export class SilenceWatch {
   }
 
   /** A pong has arrived. */
-  answered(): void {
+  recordPong(): void {
     this.bytesAhead?.shift();
   }
 }

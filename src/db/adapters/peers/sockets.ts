@@ -26,7 +26,7 @@ export interface PeerSockets {
   /** Starts a connection; `ready` is called when bytes can be sent. Fails like a socket: "error", then "close". */
   connect(address: Address, ready: () => void): net.Socket;
   /** Accepts connections at an address. The caller closes the server. Rejects with ListenError. */
-  listen(address: Address, accepted: (socket: net.Socket) => void): Promise<net.Server>;
+  listen(address: Address, onConnection: (socket: net.Socket) => void): Promise<net.Server>;
 }
 
 /** An address can't be listened on. The message is one line. */
@@ -40,9 +40,9 @@ export const TCP_SOCKETS: PeerSockets = {
     if (socketFile !== undefined) return net.connect({ path: socketFile }, ready);
     return withLookup((lookup) => net.connect({ host, port, ...source, ...lookup, ...TCP_OPTIONS }, ready));
   },
-  listen: ({ host, port, ipv6Only, socketFile }, accepted) =>
+  listen: ({ host, port, ipv6Only, socketFile }, onConnection) =>
     new Promise((resolve, reject) => {
-      const server = net.createServer(TCP_OPTIONS, accepted);
+      const server = net.createServer(TCP_OPTIONS, onConnection);
       server.maxConnections = CONNECTIONS_MAX;
       // Once it listens, an error concerns only the connection that it couldn't accept, and is ignored.
       server.on("error", (error) => {
@@ -56,7 +56,7 @@ export const TCP_SOCKETS: PeerSockets = {
 };
 
 /** The other end of a connection, for the log. */
-export function otherEnd({ remoteAddress, remotePort }: net.Socket): string {
+export function describeRemote({ remoteAddress, remotePort }: net.Socket): string {
   return remoteAddress === undefined ? "a Unix socket" : `${remoteAddress}:${remotePort}`;
 }
 
@@ -71,6 +71,6 @@ export function peerAddressOf(url: string): Address | undefined {
   const { protocol, hostname, port } = new URL(url);
   const isSecure = protocol === "https:";
   if (!(isSecure || protocol === "http:") || hostname === "") return undefined;
-  const place = { host: hostname.replace(/^\[(.*)\]$/, "$1"), port: Number(port || (isSecure ? 443 : 80)) };
-  return isSecure ? { ...place, isSecure } : place;
+  const address = { host: hostname.replace(/^\[(.*)\]$/, "$1"), port: Number(port || (isSecure ? 443 : 80)) };
+  return isSecure ? { ...address, isSecure } : address;
 }

@@ -16,7 +16,7 @@ import {
 } from "../../../../test/db/adapters/transports.ts";
 import { eventually } from "../../../../test/support/eventually.ts";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
-import { frameOf } from "./frames.ts";
+import { encodeFrame } from "./frames.ts";
 import { writeHelloAnswer } from "./hello.ts";
 import { type PeerSockets, TCP_SOCKETS } from "./sockets.ts";
 
@@ -173,7 +173,7 @@ test("TcpTransport.close leaks no socket or timer if a handshake response arrive
   const socket = await greeted.promise;
   const closed = new Promise((resolve) => socket.on("error", () => undefined).on("close", resolve));
   a.transport.close();
-  socket.write(frameOf((writer) => writeHelloAnswer(writer, { version: 1 })));
+  socket.write(encodeFrame((writer) => writeHelloAnswer(writer, { version: 1 })));
   await closed;
   await sleep(10);
   assert.ok(timers() <= before); // a timer from an earlier test may have expired meanwhile

@@ -8,7 +8,7 @@ import type { ClusterSecret } from "./cluster-secret.ts";
 import { CommitUpdates } from "./commit-updates.ts";
 import { DeathWatch } from "./death-watch.ts";
 import { FrameBudget } from "./frame-budget.ts";
-import { type HelloRefusal, LANES, type LaneName, tooOld } from "./hello.ts";
+import { type HelloRefusal, LANES, type LaneName, refuseIfTooOld } from "./hello.ts";
 import { IncomingConnections } from "./incoming-connections.ts";
 import { decodeMessage } from "./message-codec.ts";
 import { OutgoingLane } from "./outgoing-lane.ts";
@@ -22,7 +22,7 @@ import { type PeerStatistics, StatisticsByPeer } from "./statistics.ts";
 const BULK_QUEUE_BYTES_MAX = 64 * 1024 * 1024;
 const URGENT_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
 /** Requests of a follower that complete only when it learns the new commit index. */
-const WAITED_FOR: ReadonlySet<PeerMessage["type"]> = new Set(["ProposalsForwarded", "ReadIndexRequest"]);
+const COMMIT_DEPENDENT_TYPES: ReadonlySet<PeerMessage["type"]> = new Set(["ProposalsForwarded", "ReadIndexRequest"]);
 
 export interface TransportOptions {
   /** The cluster ID and the member ID may change while `isStarting` returns true. */
@@ -128,7 +128,7 @@ export class TcpTransport {
       const peer = this.peers.get(id);
       peer?.urgent.setAddresses(addresses);
       peer?.bulk.setAddresses(addresses);
-      if (peer === undefined) this.peers.set(id, this.begin(id, addresses));
+      if (peer === undefined) this.peers.set(id, this.createPeer(id, addresses));
     }
     this.incoming.closeRefused();
   }
@@ -156,9 +156,9 @@ export class TcpTransport {
         this.statisticsByPeer.of(message.to).droppedMessages++;
         continue;
       }
-      for (const due of peer.updates.pass(message, now)) {
-        const lane = laneOf(peer, due);
-        lane.add(due);
+      for (const outgoing of peer.updates.coalesce(message, now)) {
+        const lane = chooseLane(peer, outgoing);
+        lane.add(outgoing);
         lanes.add(lane);
       }
     }
@@ -193,7 +193,7 @@ export class TcpTransport {
     this.incoming.close();
   }
 
-  private begin(to: NodeId, addresses: readonly Address[]): Peer {
+  private createPeer(to: NodeId, addresses: readonly Address[]): Peer {
     const {
       clusterId,
       memberId: from,
@@ -241,7 +241,7 @@ export class TcpTransport {
       urgent: new OutgoingLane(urgent, addresses, this.clusterVersion),
       bulk: new OutgoingLane(bulk, addresses, this.clusterVersion),
       updates: new CommitUpdates((message) => {
-        const lane = laneOf(peer, message);
+        const lane = chooseLane(peer, message);
         lane.add(message);
         lane.flush();
       }, this.runtime.clock),
@@ -257,13 +257,13 @@ export class TcpTransport {
   }
 
   private deathWatchOf(peer: NodeId): DeathWatch {
-    const present = this.deathWatches.get(peer) ?? new DeathWatch(() => this.died(peer));
-    this.deathWatches.set(peer, present);
-    return present;
+    const deathWatch = this.deathWatches.get(peer) ?? new DeathWatch(() => this.handlePeerDeath(peer));
+    this.deathWatches.set(peer, deathWatch);
+    return deathWatch;
   }
 
   /** The dead peer's kernel may still be sending entries. They would make it look alive, and delay the election. */
-  private died(peer: NodeId): void {
+  private handlePeerDeath(peer: NodeId): void {
     this.peers.get(peer)?.bulk.reset();
     this.options.onDied?.(peer);
   }
@@ -278,7 +278,8 @@ export class TcpTransport {
     const decoded = decodeMessage(body, { from, to: this.options.memberId });
     if ("wrong" in decoded) return decoded.wrong;
     this.statisticsByPeer.of(from).receivedMessages++;
-    if (WAITED_FOR.has(decoded.message.type)) this.peers.get(from)?.updates.asked(this.runtime.clock.now());
+    if (COMMIT_DEPENDENT_TYPES.has(decoded.message.type))
+      this.peers.get(from)?.updates.recordForwardedRequest(this.runtime.clock.now());
     return this.options.onMessage(decoded.message);
   }
 
@@ -297,7 +298,7 @@ export class TcpTransport {
       isStarting,
       log,
       describePeer: (peer) => this.describe(peer),
-      refuses: (from, version) => refuses?.(from) ?? tooOld(version, this.clusterVersion),
+      refuses: (from, version) => refuses?.(from) ?? refuseIfTooOld(version, this.clusterVersion),
       onFrame: (from, body) => this.receive(from, body),
       budget: this.budget,
       runtime: this.runtime,
@@ -307,18 +308,19 @@ export class TcpTransport {
       onConnected: (connection) => {
         const { from, lane, version } = connection;
         if (lane === "urgent") this.deathWatchOf(from).connected();
-        for (const served of lanesReturningOn(connection))
+        for (const returnLane of lanesReturningOn(connection))
           this.setReturnPath(
             from,
-            served,
+            returnLane,
             new ReturnPath(connection, SILENT_PINGS_MAX * pingIntervalMs, this.runtime.clock),
           );
         this.options.onVersion?.(from, version);
-        for (const own of LANES) this.peers.get(from)?.[own].wake(); // the peer is probably reachable now
+        for (const outgoingLane of LANES) this.peers.get(from)?.[outgoingLane].wake(); // the peer is probably reachable now
       },
       onLost: (connection) => {
         if (connection.lane === "urgent") this.deathWatchOf(connection.from).disconnected();
-        for (const served of lanesReturningOn(connection)) this.setReturnPath(connection.from, served, undefined);
+        for (const returnLane of lanesReturningOn(connection))
+          this.setReturnPath(connection.from, returnLane, undefined);
       },
     });
   }
@@ -329,7 +331,7 @@ export class TcpTransport {
  * before the entries that it refers to. While the bulk lane is down it takes the urgent one, so that the follower's
  * rejection shows the leader that those entries were lost.
  */
-function laneOf({ urgent, bulk }: Peer, message: PeerMessage): OutgoingLane {
+function chooseLane({ urgent, bulk }: Peer, message: PeerMessage): OutgoingLane {
   if (message.type !== "AppendEntries")
     return message.type === "StoreChunk" || message.type === "ProposalsForwarded" ? bulk : urgent;
   return message.entries.length === 0 && (message.mayOvertake === true || bulk.isDown) ? urgent : bulk;

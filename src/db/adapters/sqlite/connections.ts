@@ -6,7 +6,7 @@
 import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import type { DatabaseSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
-import { inheritOwnerNow } from "../../../platform/files/index.ts";
+import { inheritOwnerSync } from "../../../platform/files/index.ts";
 import { sizeOf, syncNow } from "../directories.ts";
 import { loadSqlite } from "./load-sqlite.ts";
 import { CREATE_TABLES, PAGE_BYTES } from "./schema.ts";
@@ -71,7 +71,7 @@ export function connectReadOnly(path: string): DatabaseSync {
 /** Creates a file that only its owner can read. SQLite gives the WAL the same mode and owner. */
 export function createEmptyFile(path: string): void {
   writeFileSync(path, "", { mode: 0o600 });
-  inheritOwnerNow(path);
+  inheritOwnerSync(path);
 }
 
 /** Creates an empty store atomically. The caller syncs the directory. */

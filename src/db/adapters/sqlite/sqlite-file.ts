@@ -13,7 +13,7 @@
 import type { DatabaseSync } from "node:sqlite";
 import type { Bounds, EngineView, Row, Table, Write } from "../../mvcc/index.ts";
 import { mapBytes } from "../store/address-space.ts";
-import type { EngineSizes, FileOptions, StoreFile, Written } from "../store/store-file.ts";
+import type { EngineSizes, FileOptions, StoreFile, WriteProgress } from "../store/store-file.ts";
 import { connectReader, connectWritable } from "./connections.ts";
 import { openError, readError, writeError } from "./sqlite-errors.ts";
 import { SqliteReader } from "./sqlite-reader.ts";
@@ -86,7 +86,7 @@ export class SqliteFile implements StoreFile {
     return this.reader.range(table, bounds);
   }
 
-  write(commits: readonly (readonly Write[])[]): Written {
+  write(commits: readonly (readonly Write[])[]): WriteProgress {
     const earlierViews = [...this.views];
     const visible = this.enqueue(async () => {
       await this.connected;

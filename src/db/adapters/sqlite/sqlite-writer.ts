@@ -25,8 +25,8 @@ export class SqliteWriter {
     const program = `(${runWriter})((${loadSqlite})())`;
     this.worker = new Worker(program, { eval: true, execArgv: [], env: {}, resourceLimits: RESOURCE_LIMITS });
     this.worker.on("message", (response: WriterResponse) => this.respond?.(response));
-    this.worker.on("error", (error) => this.exited(`the writer thread has failed: ${messageOf(error)}`));
-    this.worker.on("exit", () => this.exited("the writer thread has exited"));
+    this.worker.on("error", (error) => this.recordExit(`the writer thread has failed: ${messageOf(error)}`));
+    this.worker.on("exit", () => this.recordExit("the writer thread has exited"));
     this.worker.unref();
   }
 
@@ -71,7 +71,7 @@ export class SqliteWriter {
     return response;
   }
 
-  private exited(reason: string): void {
+  private recordExit(reason: string): void {
     this.exitReason ??= reason;
     this.respond?.({ error: this.exitReason });
   }

@@ -22,7 +22,7 @@ export const ADDRESS_PARTS = 4;
 
 /** `ulimit -v` or `ulimit -d`; infinite if there is none. */
 export function softLimitBytes(resource: "address space" | "data size"): number {
-  const limit = new RegExp(`^Max ${resource}\\s+(\\d+)`, "m").exec(readOwn("limits"))?.[1];
+  const limit = new RegExp(`^Max ${resource}\\s+(\\d+)`, "m").exec(readProcSelf("limits"))?.[1];
   return limit === undefined ? Number.POSITIVE_INFINITY : Number(limit);
 }
 
@@ -35,7 +35,7 @@ export function mapBytes(limitBytes = softLimitBytes("address space")): number {
 /** Throws if `bytes` can't be mapped now. lmdb-js would crash the process instead of reporting that. */
 export function requireAddressSpace(bytes: number): void {
   const limitBytes = softLimitBytes("address space");
-  const usedBytes = 1024 * Number(/^VmSize:\s+(\d+)/m.exec(readOwn("status"))?.[1] ?? 0);
+  const usedBytes = 1024 * Number(/^VmSize:\s+(\d+)/m.exec(readProcSelf("status"))?.[1] ?? 0);
   if (usedBytes + bytes <= limitBytes) return;
   const neededKib = Math.ceil((RESERVED_ADDRESS_BYTES + ADDRESS_PARTS * bytes) / 1024);
   throw new Error(
@@ -44,7 +44,7 @@ export function requireAddressSpace(bytes: number): void {
 }
 
 /** Reads a file in /proc/self. Returns an empty string on systems other than Linux. */
-function readOwn(file: "limits" | "status"): string {
+function readProcSelf(file: "limits" | "status"): string {
   try {
     return readFileSync(`/proc/self/${file}`, "utf8");
   } catch {

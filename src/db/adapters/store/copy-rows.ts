@@ -54,33 +54,33 @@ export async function verifyCopy(
   { path, format }: { readonly path: string; readonly format: FileFormat },
   beforeBatch: () => void,
 ): Promise<void> {
-  const copy = readingCopy(() => format.open(path, { isReadOnly: true, onFailure: () => undefined }));
+  const copy = withCopyErrors(() => format.open(path, { isReadOnly: true, onFailure: () => undefined }));
   try {
     for (const table of TABLES) {
       const rows = copy.range(table, {})[Symbol.iterator]();
-      const nextRow = (): Row | undefined => readingCopy(() => rows.next().value);
+      const nextRow = (): Row | undefined => withCopyErrors(() => rows.next().value);
       for (const batch of batchesOf(source, table)) {
         beforeBatch();
         const isEqual = batch.every((expected) => isSameRow(expected, nextRow()));
-        if (!isEqual) throw faultyCopy(`its table "${table}" differs from the original`);
+        if (!isEqual) throw faultyCopyError(`its table "${table}" differs from the original`);
         await nextTurn();
       }
-      if (nextRow() !== undefined) throw faultyCopy(`its table "${table}" has more rows than the original`);
+      if (nextRow() !== undefined) throw faultyCopyError(`its table "${table}" has more rows than the original`);
     }
   } finally {
     await copy.close();
   }
 }
 
-function readingCopy<Result>(read: () => Result): Result {
+function withCopyErrors<Result>(read: () => Result): Result {
   try {
     return read();
   } catch (error) {
-    throw faultyCopy(error instanceof CorruptionError ? "it has a corrupt page" : messageOf(error));
+    throw faultyCopyError(error instanceof CorruptionError ? "it has a corrupt page" : messageOf(error));
   }
 }
 
-function faultyCopy(reason: string): Error {
+function faultyCopyError(reason: string): Error {
   return new Error(`the copy is faulty and was discarded: ${reason}; the original is unchanged, but check the disk`);
 }
 

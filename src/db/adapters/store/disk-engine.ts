@@ -13,7 +13,7 @@ import {
   newestGeneration,
   pathOf,
   removeDatabase,
-  removeOthers,
+  removeOtherGenerations,
   renameDatabase,
 } from "./generations.ts";
 import { OpenViews } from "./open-views.ts";
@@ -74,11 +74,11 @@ export class DiskEngine implements Engine {
   private _flushedCommits = 0;
   private isWriting = false;
   /** The defragmentation or conversion in progress. No transaction starts meanwhile. */
-  private copying: Promise<void> | undefined;
+  private activeCopy: Promise<void> | undefined;
   /** The requested defragmentation, which may still be waiting for a conversion. Concurrent callers share it. */
-  private defragmenting: Promise<void> | undefined;
+  private pendingDefragmentation: Promise<void> | undefined;
   private failure: StorageError | undefined;
-  private waiting: (() => void)[] = [];
+  private flushWaiters: (() => void)[] = [];
   private readonly views: OpenViews;
   private closed = false;
 
@@ -103,7 +103,7 @@ export class DiskEngine implements Engine {
       this.file = file;
       if (isReadOnly) return;
       syncNow(directory); // the name of the newest file must be durable before an older file is deleted
-      removeOthers(directory, this.generation);
+      removeOtherGenerations(directory, this.generation);
     } catch (error) {
       void file?.close();
       throw storageError(`open the store in ${directory}`, error);
@@ -168,12 +168,12 @@ export class DiskEngine implements Engine {
   async defragment(reserveBytes = (): number => 0): Promise<void> {
     const writeCopy = (path: string): Promise<void> =>
       this.copyTo(path, this.format, { dataBytes: this.sizes().bytesInUse, reserveBytes });
-    this.defragmenting ??= this.withoutWrites(() => this.replaceFile("defragment", this.format, writeCopy)).finally(
-      () => {
-        this.defragmenting = undefined;
-      },
-    );
-    return this.defragmenting;
+    this.pendingDefragmentation ??= this.withWritesPaused(() =>
+      this.replaceFile("defragment", this.format, writeCopy),
+    ).finally(() => {
+      this.pendingDefragmentation = undefined;
+    });
+    return this.pendingDefragmentation;
   }
 
   /** Like `defragment`, but the new file is a SQLite file, and it is compared with the old file before the switch. */
@@ -184,12 +184,12 @@ export class DiskEngine implements Engine {
       await verifyCopy(this.file, { path, format: SQLITE }, beforeBatch);
       await beforeSwitch();
     };
-    await this.withoutWrites(() => this.replaceFile("convert", SQLITE, writeCopy));
+    await this.withWritesPaused(() => this.replaceFile("convert", SQLITE, writeCopy));
   }
 
   /** Waits until everything is durable, and closes the files. Closes all of `options.views`, too. */
   async close(): Promise<void> {
-    while (this.copying !== undefined) await this.copying.catch(() => undefined);
+    while (this.activeCopy !== undefined) await this.activeCopy.catch(() => undefined);
     if (!this.isReadOnly) await this.flushed();
     this.closed = true;
     this.views.closeAll();
@@ -201,7 +201,7 @@ export class DiskEngine implements Engine {
     this.closed = true;
     this.pending = [];
     this.markDeleted(this.file);
-    while (this.copying !== undefined) await this.copying.catch(() => undefined);
+    while (this.activeCopy !== undefined) await this.activeCopy.catch(() => undefined);
     while (this.isWriting) await this.nextFlush();
     await this.closeAfterViews(this.file);
   }
@@ -212,7 +212,7 @@ export class DiskEngine implements Engine {
   }
 
   private writeNext(): void {
-    const isBusy = this.isWriting || this.copying !== undefined;
+    const isBusy = this.isWriting || this.activeCopy !== undefined;
     if (isBusy || this.isReadOnly || this.pending.length === 0 || this.failure !== undefined) return;
     this.isWriting = true;
     void this.write(nextTransaction(this.pending));
@@ -220,37 +220,37 @@ export class DiskEngine implements Engine {
 
   private async write(group: readonly PendingRows[]): Promise<void> {
     if (group.some(({ writes }) => writes.length > 0)) {
-      const began = performance.now();
+      const startedAt = performance.now();
       this.views.beforeWrite(this.file);
       const { visible, flushed } = this.file.write(group.map(({ writes }) => writes));
       await visible;
       this.pending = this.pending.slice(group.length);
       await flushed;
-      this.onCommit((performance.now() - began) / 1000);
+      this.onCommit((performance.now() - startedAt) / 1000);
     } else this.pending = this.pending.slice(group.length);
     this._flushedCommits += group.length;
     this.isWriting = false;
-    const waiting = this.waiting;
-    this.waiting = [];
+    const waiting = this.flushWaiters;
+    this.flushWaiters = [];
     for (const resume of waiting) resume();
     this.writeNext();
   }
 
   private nextFlush(): Promise<void> {
     return new Promise((resolve) => {
-      this.waiting.push(resolve);
+      this.flushWaiters.push(resolve);
     });
   }
 
   /** Runs `copy` after any other copy and the current transaction, and delays further transactions until it ends. */
-  private async withoutWrites(copy: () => Promise<void>): Promise<void> {
-    while (this.copying !== undefined) await this.copying.catch(() => undefined);
+  private async withWritesPaused(copy: () => Promise<void>): Promise<void> {
+    while (this.activeCopy !== undefined) await this.activeCopy.catch(() => undefined);
     const currentTransaction = this.isWriting ? this.nextFlush() : Promise.resolve();
-    this.copying = currentTransaction.then(copy).finally(() => {
-      this.copying = undefined;
+    this.activeCopy = currentTransaction.then(copy).finally(() => {
+      this.activeCopy = undefined;
       this.writeNext();
     });
-    await this.copying;
+    await this.activeCopy;
   }
 
   /**

@@ -59,27 +59,27 @@ export class DiskView implements EngineView {
   private readonly timer: NodeJS.Timeout;
   private wasRead = false;
   private abortError: ViewAbortedError | undefined;
-  private readonly left: () => void;
+  private readonly onClose: () => void;
   readonly closed: Promise<void>;
   private resolveClosed: () => void = () => undefined;
 
-  constructor(source: Source<EngineView>, msMax: number, left: () => void) {
+  constructor(source: Source<EngineView>, idleMsMax: number, onClose: () => void) {
     this.source = source;
-    this.left = left;
-    this.timer = setTimeout(() => this.closeUnlessRead(), msMax).unref();
+    this.onClose = onClose;
+    this.timer = setTimeout(() => this.closeUnlessRead(), idleMsMax).unref();
     this.closed = new Promise((resolve) => {
       this.resolveClosed = resolve;
     });
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
-    return getFrom(this.open(), table, key);
+    return getFrom(this.requireOpen(), table, key);
   }
 
   *range(table: Table, bounds: Bounds): Generator<Row, void, undefined> {
-    for (const row of rangeFrom(this.open(), table, bounds)) {
+    for (const row of rangeFrom(this.requireOpen(), table, bounds)) {
       yield row;
-      this.open();
+      this.requireOpen();
     }
   }
 
@@ -88,7 +88,7 @@ export class DiskView implements EngineView {
     clearTimeout(this.timer);
     this.source.file.close();
     this.source = undefined;
-    this.left();
+    this.onClose();
     this.resolveClosed();
   }
 
@@ -106,7 +106,7 @@ export class DiskView implements EngineView {
   }
 
   /** Throws if the view was aborted, or was closed by its user or by the timeout. */
-  private open(): Source<EngineView> {
+  private requireOpen(): Source<EngineView> {
     if (this.abortError !== undefined) throw this.abortError;
     if (this.source === undefined) throw new StorageError("this view of the store is closed, or was open for too long");
     this.wasRead = true;

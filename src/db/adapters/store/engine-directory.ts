@@ -9,13 +9,13 @@ import { LMDB } from "../lmdb/lmdb-format.ts";
 import { SQLITE } from "../sqlite/sqlite-format.ts";
 import { withStorageError } from "../storage-errors.ts";
 import { type ConversionOptions, DiskEngine, type DiskEngineOptions } from "./disk-engine.ts";
-import { newestGeneration, pathOf, removeOthers } from "./generations.ts";
+import { newestGeneration, pathOf, removeOtherGenerations } from "./generations.ts";
 import type { EngineSizes, FileFormat } from "./store-file.ts";
 import { allowSqlite, claimDirectory, isVersionFile, requireOwner, SQLITE_VERSION } from "./version-file.ts";
 
 const NAME = /^[a-z0-9-]{1,40}$/;
 /** The suffix of directories that are being deleted, so that a crash leaves no engine with missing rows. */
-const REMOVED = ".removed";
+const REMOVED_SUFFIX = ".removed";
 
 export class EngineDirectory implements Engines {
   private readonly directory: string;
@@ -41,7 +41,7 @@ export class EngineDirectory implements Engines {
       if (options.isReadOnly === true) return requireOwner(this.directory, identity);
       makeDirectory(this.directory);
       const version = claimDirectory(this.directory, identity, readdirSync(this.directory));
-      for (const name of readdirSync(this.directory)) if (name.endsWith(REMOVED)) this.delete(name);
+      for (const name of readdirSync(this.directory)) if (name.endsWith(REMOVED_SUFFIX)) this.delete(name);
       return version;
     });
   }
@@ -69,7 +69,7 @@ export class EngineDirectory implements Engines {
     const engine = this.openEngines.get(name);
     this.openEngines.delete(name);
     if (this.options.isReadOnly === true) return;
-    const removed = `${name}${REMOVED}`;
+    const removed = `${name}${REMOVED_SUFFIX}`;
     withStorageError(`remove the store ${name}`, () => {
       renameSync(path.join(this.directory, name), path.join(this.directory, removed));
       syncNow(this.directory);
@@ -83,7 +83,7 @@ export class EngineDirectory implements Engines {
   /** The sum over all open engines. */
   sizes(): EngineSizes {
     const all = [...this.openEngines.values()].map((engine) => engine.sizes());
-    const sum = (of: keyof EngineSizes): number => all.reduce((total, sizes) => total + sizes[of], 0);
+    const sum = (field: keyof EngineSizes): number => all.reduce((total, sizes) => total + sizes[field], 0);
     return { bytesOnDisk: sum("bytesOnDisk"), bytesInUse: sum("bytesInUse"), checkpointBytes: sum("checkpointBytes") };
   }
 
@@ -133,7 +133,7 @@ export class EngineDirectory implements Engines {
         const generation = newestGeneration(directory);
         if (generation === undefined) return;
         syncNow(directory);
-        removeOthers(directory, generation);
+        removeOtherGenerations(directory, generation);
         generation.format.recover(pathOf(directory, generation));
       });
     }

@@ -22,7 +22,7 @@ export function newestGeneration(directory: string): Generation | undefined {
 }
 
 /** Deletes what a crash during a defragmentation left: the old file, or an incomplete copy. */
-export function removeOthers(directory: string, kept: Generation): void {
+export function removeOtherGenerations(directory: string, kept: Generation): void {
   const keptFiles = filesOf(pathOf(directory, kept), kept.format);
   for (const name of readdirSync(directory)) {
     const file = path.join(directory, name);

@@ -44,7 +44,7 @@ export class OpenViews {
 
   /** Aborts the views that could fill the disk. Call it before each transaction. */
   beforeWrite(file: StoreFile): void {
-    this.abortIfThreatening(file);
+    this.abortIfDiskIsLow(file);
     for (const state of this.views.values()) if (state.file === file) state.status = "outdated";
   }
 
@@ -53,7 +53,7 @@ export class OpenViews {
   }
 
   /** Aborts all views that retain space, because SQLite can empty its WAL only when the last of them is closed. */
-  private abortIfThreatening(writtenFile: StoreFile): void {
+  private abortIfDiskIsLow(writtenFile: StoreFile): void {
     const retaining = [...this.views].filter(([, state]) => state.isAbortable && state.status !== "current");
     if (retaining.length === 0) return;
     const retained = { growthBytes: 0, deletedBytes: 0 };

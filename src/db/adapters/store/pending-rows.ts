@@ -18,7 +18,7 @@ export class PendingRows {
 
   /** The writes to one table, sorted by key. Only the last write to each key is kept. */
   sorted(table: Table): readonly Write[] {
-    this.tables[table] ??= inOrder(this.writes.filter((write) => write.table === table));
+    this.tables[table] ??= sortAndDeduplicate(this.writes.filter((write) => write.table === table));
     return this.tables[table];
   }
 }
@@ -39,7 +39,7 @@ export function nextTransaction(pending: readonly PendingRows[]): readonly Pendi
   return pending;
 }
 
-function inOrder(writes: Write[]): readonly Write[] {
+function sortAndDeduplicate(writes: Write[]): readonly Write[] {
   // The store commits most rows in order.
   if (writes.every(({ key }, at) => at === 0 || compareBytes(writes[at - 1]?.key ?? key, key) < 0)) return writes;
   writes.sort((a, b) => compareBytes(a.key, b.key));

@@ -12,7 +12,7 @@ export interface EngineSizes {
 }
 
 /** The progress of a transaction. Neither promise rejects: failures go to `onFailure`. */
-export interface Written {
+export interface WriteProgress {
   /** Resolves when readers see the rows. */
   readonly visible: Promise<unknown>;
   /** Resolves when the rows are durable. */
@@ -23,7 +23,7 @@ export interface Written {
 export interface StoreFile extends EngineReader {
   readonly path: string;
   /** Writes the commits as one transaction, on another thread. Wait for `flushed` before the next call. */
-  write(commits: readonly (readonly Write[])[]): Written;
+  write(commits: readonly (readonly Write[])[]): WriteProgress;
   /** Opens a view that later calls of `write` do not affect. A write in progress may appear in it at any time. */
   view(): EngineView;
   /** The disk space that writes have used, and that cannot be reused until the open views are closed. */

@@ -3,7 +3,7 @@
 import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import path from "node:path";
 import * as z from "zod";
-import { inheritOwnerNow } from "../../../platform/files/index.ts";
+import { inheritOwnerSync } from "../../../platform/files/index.ts";
 import { CorruptionError, type Identity, IncompatibleError } from "../../wal/index.ts";
 import { replaceFile, syncNow } from "../directories.ts";
 
@@ -63,13 +63,13 @@ export function isVersionFile(name: string): boolean {
 }
 
 function versionText(identity: Identity, version: number): string {
-  return `${JSON.stringify({ product: PRODUCT, version, ...written(identity) })}\n`;
+  return `${JSON.stringify({ product: PRODUCT, version, ...formatIdentity(identity) })}\n`;
 }
 
 function writeVersion(file: string, identity: Identity, version: number): void {
   const temporary = `${file}.new`;
   const descriptor = openSync(temporary, "w", FILE_MODE);
-  inheritOwnerNow(temporary);
+  inheritOwnerSync(temporary);
   try {
     writeSync(descriptor, versionText(identity, version));
     fsyncSync(descriptor);
@@ -82,7 +82,7 @@ function writeVersion(file: string, identity: Identity, version: number): void {
 
 /** Returns the format version. */
 function checkContent(file: string, text: string, identity: Identity): number {
-  const { success, data: content } = CONTENT.safeParse(parsed(text));
+  const { success, data: content } = CONTENT.safeParse(tryParseJson(text));
   if (!success || content.product !== PRODUCT) throw new CorruptionError(file, "not a valid Keelson version file");
   if (content.version < 1 || content.version > SQLITE_VERSION) {
     const known = `this program reads versions 1 to ${SQLITE_VERSION}`;
@@ -90,19 +90,19 @@ function checkContent(file: string, text: string, identity: Identity): number {
       `${file} says format version ${content.version}; ${known}. Start the version that wrote it`,
     );
   }
-  const own = written(identity);
+  const own = formatIdentity(identity);
   if (content.clusterId === own.clusterId && content.memberId === own.memberId) return content.version;
-  const [theirs, ours] = [content, own].map((whose) => `member ${whose.memberId} of cluster ${whose.clusterId}`);
+  const [theirs, ours] = [content, own].map((owner) => `member ${owner.memberId} of cluster ${owner.clusterId}`);
   throw new IncompatibleError(
     `${path.dirname(file)} belongs to ${theirs}, not to ${ours}. Give this member its own data directory`,
   );
 }
 
-function written({ clusterId, memberId }: Identity): { readonly clusterId: string; readonly memberId: string } {
+function formatIdentity({ clusterId, memberId }: Identity): { readonly clusterId: string; readonly memberId: string } {
   return { clusterId: clusterId.toString(16).padStart(16, "0"), memberId: memberId.toString(16).padStart(16, "0") };
 }
 
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -9,14 +9,14 @@ import { LateError } from "../late-error.ts";
 import { Scheduler } from "../scheduler.ts";
 import { bind } from "../service.ts";
 import { execute } from "../services/execute.ts";
-import { type AccessEvent, recorded } from "./access-log.ts";
+import { type AccessEvent, withAccessLog } from "./access-log.ts";
 
 /** Makes one call and returns its access log event. The handler fails with `error`, if one is given. */
 async function eventOf(service: DescService, name: string, request: object, error?: RpcError): Promise<AccessEvent> {
   const handle = async () => (error === undefined ? {} : Promise.reject(error));
   const events: AccessEvent[] = [];
   const method = bind(service, { [name]: handle } as never).find((one) => one.name === service.method[name]?.name);
-  const logged = method && recorded(method, systemClock, (event) => events.push(event));
+  const logged = method && withAccessLog(method, systemClock, (event) => events.push(event));
   assert.ok(logged?.kind === "unary");
   const call = { requestBytes: 0, metadata: () => undefined, onCancel: () => undefined };
   await Promise.allSettled([logged.handle(create(logged.input, { ...request }), call)]);
@@ -97,7 +97,7 @@ test("the access log reports an applied write as ok even if its response fails",
   const endless = function* () {
     for (;;) yield;
   };
-  const cancelled = await errorOf(new Scheduler(systemClock).timeSliced(endless(), { onCancel: (end) => end() }));
+  const cancelled = await errorOf(new Scheduler(systemClock).runTimeSliced(endless(), { onCancel: (end) => end() }));
   const member = { auth: {}, execute: async () => ({ isCut: true }) };
   const tooLarge = await errorOf(execute(member as never, { type: "deleteRange" } as never, {} as never));
   assert.equal(await outcomeAfter("deleteRange", cancelled), "ok");

@@ -7,7 +7,7 @@ import { clientOf } from "../client-socket.ts";
 import type { HttpRequest } from "../http/http-exchange.ts";
 import { LateError } from "../late-error.ts";
 import type { BoundMethod, Call } from "../service.ts";
-import { hasWrite, summaryOf } from "./request-summary.ts";
+import { hasWrite, summarizeRequest } from "./request-summary.ts";
 
 export interface AccessEvent {
   /** The method name, such as "KV/Put", or the path of an HTTP route. */
@@ -26,7 +26,7 @@ export interface AccessEvent {
 }
 
 /** Methods that change nothing. Every other method counts as a write, including any that is added later. */
-const READS: ReadonlySet<string> = new Set([
+const READ_METHODS: ReadonlySet<string> = new Set([
   "KV/Range",
   "KV/RangeStream",
   "Watch/Watch",
@@ -50,7 +50,7 @@ const READS: ReadonlySet<string> = new Set([
 ]);
 
 /** The outcomes of unauthenticated or unauthorized calls. These events must not displace writes from the log. */
-const REFUSALS: readonly AccessEvent["outcome"][] = ["invalid-argument", "unauthenticated", "permission-denied"];
+const DENIED_OUTCOMES: readonly AccessEvent["outcome"][] = ["invalid-argument", "unauthenticated", "permission-denied"];
 
 /** Maps a watcher's cancel reason to a code, by substring. Any other reason is an invalid argument. */
 const WATCHER_REFUSALS: readonly (readonly [text: string, code: RpcCode])[] = [
@@ -60,23 +60,23 @@ const WATCHER_REFUSALS: readonly (readonly [text: string, code: RpcCode])[] = [
 ];
 
 /** Wraps a method so that each call, except for lease renewals, is recorded in the access log. */
-export function recorded(method: BoundMethod, clock: Clock, record: (event: AccessEvent) => void): BoundMethod {
+export function withAccessLog(method: BoundMethod, clock: Clock, record: (event: AccessEvent) => void): BoundMethod {
   const name = `${method.service.replace(/^.*\./, "")}/${method.name}`;
-  const note: Note = (call, { request, startedAt, error }) => {
-    const canWrite = request !== undefined && (name === "KV/Txn" ? hasWrite(request) : !READS.has(name));
+  const logCall: LogCall = (call, { request, startedAt, error }) => {
+    const canWrite = request !== undefined && (name === "KV/Txn" ? hasWrite(request) : !READ_METHODS.has(name));
     const outcome = outcomeOf(error, { canWrite });
-    const isWrite = canWrite && !REFUSALS.includes(outcome);
+    const isWrite = canWrite && !DENIED_OUTCOMES.includes(outcome);
     record({
       call: name,
-      user: nameOf(call.principal),
+      user: userNameOf(call.principal),
       client: call.client,
       outcome,
-      ms: rounded(clock.now() - startedAt),
-      request: request && summaryOf(request, { isComplete: isWrite }),
+      ms: roundToMicroseconds(clock.now() - startedAt),
+      request: request && summarizeRequest(request, { isComplete: isWrite }),
       isWrite,
     });
   };
-  return withRefusedCallers(withCalls(method, clock, note), clock, note);
+  return logRefusedCallers(logHandledCalls(method, clock, logCall), clock, logCall);
 }
 
 /** Returns the event for a GET request that reads keys through an HTTP route outside the etcd API. */
@@ -89,54 +89,55 @@ export function routeEvent(
   const client = socket && clientOf(socket);
   return {
     call: path,
-    user: nameOf(principal),
+    user: userNameOf(principal),
     client,
     outcome,
-    ms: rounded(ms),
+    ms: roundToMicroseconds(ms),
     request: undefined,
     isWrite: false,
   };
 }
 
-function rounded(ms: number): number {
+function roundToMicroseconds(ms: number): number {
   return Math.round(1000 * ms) / 1000;
 }
 
-type Note = (call: Call, event: { request?: object; startedAt: number; error?: unknown }) => void;
+type LogCall = (call: Call, event: { request?: object; startedAt: number; error?: unknown }) => void;
 
 /** Records calls that fail `checkCaller`, which never reach the handler. */
-function withRefusedCallers(method: BoundMethod, clock: Clock, note: Note): BoundMethod {
+function logRefusedCallers(method: BoundMethod, clock: Clock, logCall: LogCall): BoundMethod {
   const checkCaller = async (call: Call): Promise<void> => {
     const startedAt = clock.now();
     try {
       await method.checkCaller?.(call);
     } catch (error) {
-      note(call, { startedAt, error });
+      logCall(call, { startedAt, error });
       throw error;
     }
   };
   return { ...method, checkCaller };
 }
 
-function withCalls(method: BoundMethod, clock: Clock, note: Note): BoundMethod {
-  if (method.kind === "bidi_stream") return method.name === "Watch" ? withWatchers(method, clock, note) : method;
-  const around = async <Answer>(request: object, call: Call, answer: () => Promise<Answer> | Answer) => {
+function logHandledCalls(method: BoundMethod, clock: Clock, logCall: LogCall): BoundMethod {
+  if (method.kind === "bidi_stream") return method.name === "Watch" ? logWatchers(method, clock, logCall) : method;
+  const runAndLog = async <Answer>(request: object, call: Call, runHandler: () => Promise<Answer> | Answer) => {
     const startedAt = clock.now();
     try {
-      const answered = await answer();
-      note(call, { request, startedAt });
-      return answered;
+      const result = await runHandler();
+      logCall(call, { request, startedAt });
+      return result;
     } catch (error) {
-      note(call, { request, startedAt, error });
+      logCall(call, { request, startedAt, error });
       throw error;
     }
   };
   if (method.kind === "unary") {
-    const handle: typeof method.handle = (request, call) => around(request, call, () => method.handle(request, call));
+    const handle: typeof method.handle = (request, call) =>
+      runAndLog(request, call, () => method.handle(request, call));
     return { ...method, handle };
   }
   const handle: typeof method.handle = (request, responses, call) =>
-    around(request, call, () => method.handle(request, responses, call));
+    runAndLog(request, call, () => method.handle(request, responses, call));
   return { ...method, handle };
 }
 
@@ -144,10 +145,14 @@ function withCalls(method: BoundMethod, clock: Clock, note: Note): BoundMethod {
  * Records one event for each watcher on a Watch stream. Responses to create requests arrive in request order. If the
  * stream fails, its pending requests are recorded with the stream's error.
  */
-function withWatchers(method: BoundMethod & { readonly kind: "bidi_stream" }, clock: Clock, note: Note): BoundMethod {
+function logWatchers(
+  method: BoundMethod & { readonly kind: "bidi_stream" },
+  clock: Clock,
+  logCall: LogCall,
+): BoundMethod {
   const handle: typeof method.handle = async (requests, responses, call) => {
-    const unanswered: Parameters<Note>[1][] = [];
-    const noted = async function* () {
+    const unanswered: Parameters<LogCall>[1][] = [];
+    const trackRequests = async function* () {
       for await (const request of requests) {
         const { requestUnion } = request as {
           readonly requestUnion?: { readonly case?: string; readonly value?: object };
@@ -157,23 +162,23 @@ function withWatchers(method: BoundMethod & { readonly kind: "bidi_stream" }, cl
         yield request;
       }
     };
-    const answers: typeof responses = {
+    const loggedResponses: typeof responses = {
       get writable() {
         return responses.writable;
       },
       send: (response) => {
         const { created, cancelReason } = response as { readonly created?: boolean; readonly cancelReason?: string };
         const watcher = created === true ? unanswered.shift() : undefined;
-        if (watcher !== undefined) note(call, { ...watcher, error: refusalOfWatcher(cancelReason) });
+        if (watcher !== undefined) logCall(call, { ...watcher, error: cancelReasonToError(cancelReason) });
         responses.send(response);
       },
       sendSeries: (series) => responses.sendSeries(series),
       drain: () => responses.drain(),
     };
     try {
-      await method.handle(noted(), answers, call);
+      await method.handle(trackRequests(), loggedResponses, call);
     } catch (error) {
-      for (const watcher of unanswered) note(call, { ...watcher, error });
+      for (const watcher of unanswered) logCall(call, { ...watcher, error });
       throw error;
     }
   };
@@ -181,13 +186,13 @@ function withWatchers(method: BoundMethod & { readonly kind: "bidi_stream" }, cl
 }
 
 /** Converts a watcher's cancel reason to an error. A rejected watcher has no gRPC status, only this text. */
-function refusalOfWatcher(reason = ""): RpcError | undefined {
+function cancelReasonToError(reason = ""): RpcError | undefined {
   if (reason === "") return undefined;
   const code = WATCHER_REFUSALS.find(([text]) => reason.includes(text))?.[1] ?? "invalid-argument";
   return new RpcError(code, reason);
 }
 
-function nameOf(principal: Principal | undefined): string | undefined {
+function userNameOf(principal: Principal | undefined): string | undefined {
   return principal === undefined || principal === "cluster" || principal.name === "" ? undefined : principal.name;
 }
 

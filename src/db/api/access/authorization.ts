@@ -9,17 +9,17 @@ import { Health } from "../../../protocol/etcd/proto/index.ts";
 import type { Access, AuthRefusal, Principal } from "../../auth/index.ts";
 import { clientProfileOf } from "../client-profile.ts";
 import type { Member } from "../member.ts";
-import { type AuthRequirement, propertiesOf } from "../methods.ts";
+import { type AuthRequirement, methodPropertiesOf } from "../methods.ts";
 import { firstCatchUpError } from "../rejection.ts";
 import { type BoundMethod, type Call, unlessCancelled } from "../service.ts";
-import { tooWide } from "../wide-requests.ts";
+import { tooManyFieldsError } from "../wide-requests.ts";
 import {
   type Caller,
   type CallerOptions,
   currentPrincipal,
   INVALID_TOKEN,
   identify,
-  isByCertificate,
+  usesCertificate,
 } from "./caller.ts";
 
 const REFUSALS: Readonly<Record<AuthRefusal, readonly [code: RpcCode, text: string]>> = {
@@ -61,7 +61,7 @@ export function requirePermission({ auth }: Member, caller: Caller, accesses: It
 
 /** Throws RpcError unless the caller meets the requirement, according to the users that this member has applied. */
 export function requireAuth(member: Member, caller: Caller, requirement: AuthRequirement): void {
-  const refusal = refusalOfRequirement(member, caller, requirement);
+  const refusal = checkRequirement(member, caller, requirement);
   if (refusal !== undefined) throw authError(refusal);
 }
 
@@ -70,13 +70,13 @@ export function requireAuth(member: Member, caller: Caller, requirement: AuthReq
  * is verified again, because it may have expired since the stream was opened. A permission in this member's local state
  * is sufficient, so a watch needs no quorum.
  */
-export async function refusalOnStream(
+export async function authorizeStreamRequest(
   call: Call,
   accesses: readonly Access[],
   options: CallerOptions,
 ): Promise<AuthRefusal | undefined> {
   const { member } = options;
-  return confirmed(member, async () => {
+  return recheckIfDenied(member, async () => {
     const principal = await identify(call, options);
     // As in etcd, running watchers outlive an expired token.
     if (principal !== INVALID_TOKEN) call.principal = principal;
@@ -85,39 +85,39 @@ export async function refusalOnStream(
 }
 
 /** Wraps a method so that it serves only callers that meet its requirement. */
-export function authorized(method: BoundMethod, options: CallerOptions): BoundMethod {
-  const requirement = propertiesOf(method)?.auth;
+export function withAuthorization(method: BoundMethod, options: CallerOptions): BoundMethod {
+  const requirement = methodPropertiesOf(method)?.auth;
   // Denied even without users, so that the first call of a new service reveals its missing entry.
   if (requirement === undefined) return { ...method, handle: () => Promise.reject(authError("permission-denied")) };
   const isProbe = method.service === Health.typeName; // served in every state of the member
-  const checkCaller = (call: Call): Promise<void> => authorizeWide(call, requirement, options);
-  return { ...(isProbe ? method : requiring(method, requirement, options)), checkCaller };
+  const checkCaller = (call: Call): Promise<void> => authorizeWideRequest(call, requirement, options);
+  return { ...(isProbe ? method : withRequirement(method, requirement, options)), checkCaller };
 }
 
-function requiring(method: BoundMethod, requirement: AuthRequirement, options: CallerOptions): BoundMethod {
+function withRequirement(method: BoundMethod, requirement: AuthRequirement, options: CallerOptions): BoundMethod {
   const { member } = options;
   // "Root of this member" calls bypass the log, so no later check would correct a member that hasn't applied the first
   // user yet.
-  const isUnchecked = (): boolean => requirement !== "root of this member" && isOpen(member);
+  const canSkipCheck = (): boolean => requirement !== "root of this member" && canSkipAuth(member);
   switch (method.kind) {
     case "unary": {
       // Fast path: if there are no users, the handler runs synchronously.
       const handle: typeof method.handle = (request, call) =>
-        isUnchecked()
+        canSkipCheck()
           ? method.handle(request, call)
           : authorize(call, requirement, options).then(() => method.handle(request, call));
       return { ...method, handle };
     }
     case "server_stream": {
       const handle: typeof method.handle = async (request, responses, call) => {
-        if (!isUnchecked()) await authorize(call, requirement, options);
+        if (!canSkipCheck()) await authorize(call, requirement, options);
         return method.handle(request, responses, call);
       };
       return { ...method, handle };
     }
     default: {
       const handle: typeof method.handle = async (requests, responses, call) => {
-        if (!isUnchecked()) await authorize(call, requirement, options);
+        if (!canSkipCheck()) await authorize(call, requirement, options);
         return method.handle(requests, responses, call);
       };
       return { ...method, handle };
@@ -134,7 +134,7 @@ export async function requireUser(
   options: CallerOptions,
 ): Promise<Principal | undefined> {
   const { member } = options;
-  if (isOpen(member)) return undefined;
+  if (canSkipAuth(member)) return undefined;
   const metadata = (name: string): string | undefined => headers[name]?.toString();
   const call: Call = { requestBytes: 0, metadata, onCancel: () => undefined };
   if (member.leader !== 0n || member.isCatchingUp) return authorize(call, "user", options).then(() => call.principal);
@@ -149,7 +149,7 @@ export async function requireUser(
  * Whether calls can skip authorization. Once users exist, the cluster may have enabled authentication in an entry that
  * this member has not applied yet.
  */
-function isOpen({ isCatchingUp, auth }: Member): boolean {
+function canSkipAuth({ isCatchingUp, auth }: Member): boolean {
   return !isCatchingUp && !auth.isEnabled && auth.users.length === 0;
 }
 
@@ -161,19 +161,19 @@ async function authorize(call: Call, requirement: AuthRequirement, options: Call
   // Only root's calls need the latest state here. All others are checked again where they read or write.
   if (requirement === "root") await member.linearize();
   if (requirement === "root of this member") await linearizeIfPossible(member);
-  const refusal = await confirmed(member, async () => {
+  const refusal = await recheckIfDenied(member, async () => {
     call.principal = await identify(call, options);
-    return refusalOfRequirement(member, call, requirement);
+    return checkRequirement(member, call, requirement);
   });
   if (refusal !== undefined) throw authError(refusal);
 }
 
 /** Implements BoundMethod.checkCaller. A wide request requires authentication even if its method does not. */
-async function authorizeWide(call: Call, requirement: AuthRequirement, options: CallerOptions): Promise<void> {
-  if (isOpen(options.member)) return;
+async function authorizeWideRequest(call: Call, requirement: AuthRequirement, options: CallerOptions): Promise<void> {
+  if (canSkipAuth(options.member)) return;
   if (requirement !== "nothing") return authorize(call, requirement, options);
   await authorize(call, "user or certificate", options).catch((error: unknown) => {
-    throw error instanceof RpcError && error.code === "invalid-argument" ? tooWide() : error;
+    throw error instanceof RpcError && error.code === "invalid-argument" ? tooManyFieldsError() : error;
   });
 }
 
@@ -181,7 +181,7 @@ async function authorizeWide(call: Call, requirement: AuthRequirement, options: 
  * Runs `check`, and repeats it against the latest state if it fails, because this member may not have applied the user
  * or the permission yet.
  */
-async function confirmed(
+async function recheckIfDenied(
   member: Member,
   check: () => Promise<AuthRefusal | undefined>,
 ): Promise<AuthRefusal | undefined> {
@@ -190,8 +190,8 @@ async function confirmed(
   return check();
 }
 
-function refusalOfRequirement({ auth }: Member, caller: Caller, requirement: AuthRequirement): AuthRefusal | undefined {
-  if (requirement === "nothing" || (requirement === "user or certificate" && isByCertificate(caller))) return undefined;
+function checkRequirement({ auth }: Member, caller: Caller, requirement: AuthRequirement): AuthRefusal | undefined {
+  if (requirement === "nothing" || (requirement === "user or certificate" && usesCertificate(caller))) return undefined;
   const principal = currentPrincipal(caller, auth);
   return requirement === "user" || requirement === "user or certificate"
     ? auth.refusalOf(principal, [])
@@ -201,10 +201,10 @@ function refusalOfRequirement({ auth }: Member, caller: Caller, requirement: Aut
 /** Waits for the latest state unless there is no leader, so that a member can be backed up without a quorum. */
 async function linearizeIfPossible(member: Member): Promise<void> {
   if (member.leader === 0n) return;
-  const lost = Promise.withResolvers<void>();
+  const leaderLost = Promise.withResolvers<void>();
   const stopListening = member.onLeaderChange((leader) => {
-    if (leader === 0n) lost.resolve();
+    if (leader === 0n) leaderLost.resolve();
   });
-  await Promise.race([member.linearize().catch(() => undefined), lost.promise]);
+  await Promise.race([member.linearize().catch(() => undefined), leaderLost.promise]);
   stopListening();
 }

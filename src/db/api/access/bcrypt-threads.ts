@@ -23,7 +23,7 @@ const IDLE_MS_MAX = 30_000;
 const RESOURCE_LIMITS = { codeRangeSizeMb: 16 };
 
 /** The worker's source code. It is a string so that a bundle needs no separate worker file. */
-const PROGRAM = `
+const WORKER_SOURCE = `
   const { parentPort, workerData: library } = process.getBuiltinModule("node:worker_threads");
   const bcrypt = process.getBuiltinModule("node:module").createRequire(library)(library);
   parentPort.on("message", ({ name, args }) => parentPort.postMessage(bcrypt[name](...args)));
@@ -33,11 +33,11 @@ type Functions = Pick<typeof bcrypt, "hashSync" | "verifySync">;
 
 interface IdleThread {
   readonly worker: Worker;
-  readonly exit: NodeJS.Timeout;
+  readonly exitTimer: NodeJS.Timeout;
 }
 
 /** The fallback: bcrypt loaded in the main thread, and a semaphore that limits it to one task in libuv's pool. */
-let reserve: { readonly library: typeof bcrypt; readonly pool: Semaphore } | undefined;
+let preloaded: { readonly library: typeof bcrypt; readonly pool: Semaphore } | undefined;
 
 /**
  * Preloads bcrypt in the main thread as a fallback. A member may outlive its package, for example when a deployment
@@ -46,7 +46,7 @@ let reserve: { readonly library: typeof bcrypt; readonly pool: Semaphore } | und
  */
 export function preloadBcrypt(): void {
   try {
-    reserve ??= { library: createRequire(import.meta.url)("@node-rs/bcrypt"), pool: new Semaphore({ permits: 1 }) };
+    preloaded ??= { library: createRequire(import.meta.url)("@node-rs/bcrypt"), pool: new Semaphore({ permits: 1 }) };
   } catch {
     // The first attempt to hash a password reports the error.
   }
@@ -54,8 +54,8 @@ export function preloadBcrypt(): void {
 
 /** Calls `use` with the preloaded library. Rejects with `error` if the library was not preloaded. */
 function usePreloaded<Result>(error: unknown, use: (library: typeof bcrypt) => Promise<Result>): Promise<Result> {
-  if (reserve === undefined) return Promise.reject(error);
-  const { library, pool } = reserve;
+  if (preloaded === undefined) return Promise.reject(error);
+  const { library, pool } = preloaded;
   return pool.run(() => use(library));
 }
 
@@ -96,9 +96,14 @@ export class BcryptThreads implements PasswordHasher {
     const idle = this.idle.pop();
     if (idle === undefined) {
       const library = fileURLToPath(import.meta.resolve("@node-rs/bcrypt"));
-      return new Worker(PROGRAM, { eval: true, execArgv: [], workerData: library, resourceLimits: RESOURCE_LIMITS });
+      return new Worker(WORKER_SOURCE, {
+        eval: true,
+        execArgv: [],
+        workerData: library,
+        resourceLimits: RESOURCE_LIMITS,
+      });
     }
-    clearTimeout(idle.exit);
+    clearTimeout(idle.exitTimer);
     idle.worker.ref();
     return idle.worker;
   }
@@ -107,6 +112,6 @@ export class BcryptThreads implements PasswordHasher {
     // Threads become idle in the order in which their timers fire, so the first thread is this one.
     const exit = setTimeout(() => void this.idle.shift()?.worker.terminate(), IDLE_MS_MAX).unref();
     worker.unref();
-    this.idle.push({ worker, exit });
+    this.idle.push({ worker, exitTimer: exit });
   }
 }

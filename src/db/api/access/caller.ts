@@ -47,7 +47,7 @@ export function currentPrincipal(caller: Caller, auth: AuthReader): Principal | 
 }
 
 /** Whether the caller presents a valid certificate, and no token that overrides it. */
-export function isByCertificate(caller: Caller): boolean {
+export function usesCertificate(caller: Caller): boolean {
   return tokenOf(caller) === undefined && caller.certificateUser?.() !== undefined;
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createPublicKey, generateKeyPairSync, type KeyObject } from "node:crypto";
 import { test } from "node:test";
-import { JWT_ALGORITHMS, jwtKeys, tryJwtKeys } from "./jwt.ts";
+import { JWT_ALGORITHMS, parseJwtKeys, validateJwtKeys } from "./jwt.ts";
 
 /** Keys, and the algorithms that RFC 7518 and RFC 8037 allow for them, as far as they are supported. */
 const KEYS: readonly (readonly [key: KeyObject, fits: RegExp | undefined])[] = [
@@ -15,8 +15,8 @@ const KEYS: readonly (readonly [key: KeyObject, fits: RegExp | undefined])[] = [
   [generateKeyPairSync("x25519").privateKey, undefined],
 ];
 
-const tryKeys = (algorithm: string, files: Parameters<typeof jwtKeys>[1]) =>
-  tryJwtKeys({ algorithm, ttlSeconds: 60, ...jwtKeys(algorithm, files) });
+const tryKeys = (algorithm: string, files: Parameters<typeof parseJwtKeys>[1]) =>
+  validateJwtKeys({ algorithm, ttlSeconds: 60, ...parseJwtKeys(algorithm, files) });
 
 test("a JWT key is accepted only for compatible algorithms, including a verify-only public key", async () => {
   for (const [at, [key, fits]] of KEYS.entries()) {

@@ -34,9 +34,9 @@ export interface JwtOptions {
 
 /**
  * Parses the PEM files or, for HMAC algorithms, the secret. Throws Error if the keys are not a pair. See also
- * `tryJwtKeys`.
+ * `validateJwtKeys`.
  */
-export function jwtKeys(
+export function parseJwtKeys(
   algorithm: string,
   {
     privateKey,
@@ -61,7 +61,7 @@ export function jwtKeys(
  * Signs and verifies a test token. Rejects with Error if the keys don't fit the algorithm: no user could sign in, not
  * even to turn authentication off. Without a signing key, the test token must fail on its signature alone.
  */
-export async function tryJwtKeys({ algorithm, signingKey, verifyingKey }: JwtOptions): Promise<void> {
+export async function validateJwtKeys({ algorithm, signingKey, verifyingKey }: JwtOptions): Promise<void> {
   const { errors, jwtVerify, SignJWT } = await import("jose");
   const header = { alg: algorithm };
   const unsigned = [JSON.stringify(header), "{}", "no signature"].map((part) =>
@@ -72,12 +72,12 @@ export async function tryJwtKeys({ algorithm, signingKey, verifyingKey }: JwtOpt
     await jwtVerify(token ?? unsigned.join("."), verifyingKey, { algorithms: [algorithm] });
   } catch (error) {
     if (signingKey === undefined && error instanceof errors.JWSSignatureVerificationFailed) return;
-    const problem = `sign-method=${algorithm} needs ${keyFor(algorithm)}, but the key is ${describe(verifyingKey)}`;
+    const problem = `sign-method=${algorithm} needs ${describeRequiredKey(algorithm)}, but the key is ${describe(verifyingKey)}`;
     throw new Error(`${problem}; change the key or the sign-method`, { cause: error });
   }
 }
 
-function keyFor(algorithm: string): string {
+function describeRequiredKey(algorithm: string): string {
   if (algorithm.startsWith("HS")) return "a secret that is not empty";
   if (algorithm.startsWith("ES")) return `an EC key on P-${algorithm === "ES512" ? 521 : algorithm.slice(2)}`;
   return algorithm === "EdDSA" ? "an Ed25519 key" : "an RSA key of at least 2048 bits";

@@ -55,7 +55,7 @@ export class Passwords {
   private readonly host: PasswordsHost;
   private readonly queue = new SignInQueue<Attempt>();
   /** The names whose passwords are being hashed: one attempt per name at a time. */
-  private readonly checking = new Set<string>();
+  private readonly namesInProgress = new Set<string>();
   /**
    * Digests of recently verified passwords, with their expiry timers. A digest covers the stored hash, so a new
    * password invalidates it.
@@ -111,8 +111,8 @@ export class Passwords {
 
   private serveQueue(): void {
     const { clock, scheduler, hasher } = this.host;
-    while (this.checking.size < hasher.concurrency) {
-      const attempt = this.queue.take(({ name }) => !this.checking.has(name));
+    while (this.namesInProgress.size < hasher.concurrency) {
+      const attempt = this.queue.take(({ name }) => !this.namesInProgress.has(name));
       if (attempt === undefined) break;
       const digest = createHmac("sha256", this.digestKey)
         .update(attempt.passwordHash)
@@ -123,14 +123,14 @@ export class Passwords {
       // Each selection reads the whole queue, so a full one would stall the event loop for 0.3 s.
       if (!scheduler.hasTime()) return clock.nextTurn(() => this.serveQueue());
     }
-    if (this.checking.size > 0) return;
+    if (this.namesInProgress.size > 0) return;
     for (const expiry of this.cached.values()) expiry.cancel();
     this.cached.clear();
   }
 
   private async check({ name, password, passwordHash }: Attempt, digest: string): Promise<boolean> {
     this.queue.nextRule();
-    this.checking.add(name);
+    this.namesInProgress.add(name);
     try {
       if (!(await this.host.hasher.verify(password, passwordHash))) return false;
       this.cached.get(digest)?.cancel(); // two users may have the same hash
@@ -140,7 +140,7 @@ export class Passwords {
       );
       return true;
     } finally {
-      this.checking.delete(name);
+      this.namesInProgress.delete(name);
       this.serveQueue();
     }
   }

@@ -4,7 +4,7 @@ import { hash } from "node:crypto";
 import { StringDecoder } from "node:string_decoder";
 
 /** An allowlist, so that values, passwords, tokens and future fields stay out of the log. */
-const LOGGED: ReadonlySet<string> = new Set([
+const LOGGED_FIELDS: ReadonlySet<string> = new Set([
   "key",
   "rangeEnd",
   "revision",
@@ -30,7 +30,7 @@ const LOGGED: ReadonlySet<string> = new Set([
   "noPassword",
 ]);
 /** Fields whose own fields are logged: operations, comparisons, permissions, leader keys, user options. */
-const NESTED: ReadonlySet<string> = new Set([
+const NESTED_FIELDS: ReadonlySet<string> = new Set([
   "compare",
   "success",
   "failure",
@@ -54,7 +54,7 @@ interface Budget {
  * Summarizes a request. With `isComplete`, every operation is listed, at any depth. Otherwise a list may end with
  * `{"omitted": count}`.
  */
-export function summaryOf(request: object, { isComplete }: { readonly isComplete: boolean }): object {
+export function summarizeRequest(request: object, { isComplete }: { readonly isComplete: boolean }): object {
   return messageSummary(request, { elements: isComplete ? Number.POSITIVE_INFINITY : LISTED_MAX });
 }
 
@@ -62,7 +62,7 @@ export function summaryOf(request: object, { isComplete }: { readonly isComplete
 export function hasWrite(message: object): boolean {
   return Object.entries(message).some(([name, field]) => {
     if (name === "case") return WRITES.has(field);
-    if (!NESTED.has(name) || !isMessageOrList(field)) return false;
+    if (!NESTED_FIELDS.has(name) || !isMessageOrList(field)) return false;
     return Array.isArray(field) ? field.some(hasWrite) : hasWrite(field);
   });
 }
@@ -71,7 +71,7 @@ function messageSummary(message: object, budget: Budget): object {
   const summary: Record<string, unknown> = {};
   for (const [name, field] of Object.entries(message)) {
     if (name === "case") summary["type"] = field;
-    else if (NESTED.has(name) ? isMessageOrList(field) : LOGGED.has(name) && !isDefault(field))
+    else if (NESTED_FIELDS.has(name) ? isMessageOrList(field) : LOGGED_FIELDS.has(name) && !isDefault(field))
       summary[name] = fieldSummary(field, budget);
   }
   if (!("ttlSeconds" in summary || "barrableTtlSeconds" in summary)) return summary;

@@ -39,9 +39,9 @@ export class SignInQueue<Attempt extends PendingSignIn> {
    */
   add(attempt: Attempt): Attempt | undefined {
     this.pending.add(attempt);
-    const excess = this.excess(attempt);
-    if (excess !== undefined) this.pending.delete(excess);
-    return excess;
+    const evicted = this.chooseEviction(attempt);
+    if (evicted !== undefined) this.pending.delete(evicted);
+    return evicted;
   }
 
   /** Returns whether the attempt was still queued. */
@@ -63,7 +63,7 @@ export class SignInQueue<Attempt extends PendingSignIn> {
     this.round++;
   }
 
-  private excess(added: Attempt): Attempt | undefined {
+  private chooseEviction(added: Attempt): Attempt | undefined {
     if (isLarge(added) && [...this.pending].filter(isLarge).length > LARGE_PENDING_MAX) return added;
     if (this.pending.size <= PENDING_MAX) return undefined;
     return largestGroup(largestGroup([...this.pending], "address"), "name")[0];

@@ -8,8 +8,8 @@
 export class TokenExpiry {
   private readonly ttlMs: number;
   /** The last use of each token, in ms since the epoch. Only tokens with a valid signature get here. */
-  private readonly usedMs = new Map<string, number>();
-  private sweptMs = 0;
+  private readonly lastUsedMs = new Map<string, number>();
+  private lastSweepMs = 0;
 
   constructor({ ttlMs }: { readonly ttlMs: number }) {
     this.ttlMs = ttlMs;
@@ -17,18 +17,18 @@ export class TokenExpiry {
 
   /** Records a use of the token. Returns false if the token has expired. */
   use(token: string, { issuedMs, nowMs }: { readonly issuedMs: number; readonly nowMs: number }): boolean {
-    if (this.isOver(this.sweptMs, nowMs)) this.sweep(nowMs);
-    if (this.isOver(this.usedMs.get(token) ?? issuedMs, nowMs)) return false;
-    this.usedMs.set(token, Math.max(issuedMs, nowMs)); // the clock of the issuer may be ahead
+    if (this.hasTtlElapsed(this.lastSweepMs, nowMs)) this.sweep(nowMs);
+    if (this.hasTtlElapsed(this.lastUsedMs.get(token) ?? issuedMs, nowMs)) return false;
+    this.lastUsedMs.set(token, Math.max(issuedMs, nowMs)); // the clock of the issuer may be ahead
     return true;
   }
 
   private sweep(nowMs: number): void {
-    this.sweptMs = nowMs;
-    for (const [token, usedMs] of this.usedMs) if (this.isOver(usedMs, nowMs)) this.usedMs.delete(token);
+    this.lastSweepMs = nowMs;
+    for (const [token, usedMs] of this.lastUsedMs) if (this.hasTtlElapsed(usedMs, nowMs)) this.lastUsedMs.delete(token);
   }
 
-  private isOver(sinceMs: number, nowMs: number): boolean {
+  private hasTtlElapsed(sinceMs: number, nowMs: number): boolean {
     return nowMs - sinceMs >= this.ttlMs;
   }
 }

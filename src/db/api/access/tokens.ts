@@ -13,11 +13,11 @@ import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import type { TokenExpiry } from "./token-expiry.ts";
 
-type SignedIn = Exclude<Principal, "cluster">;
+type UserPrincipal = Exclude<Principal, "cluster">;
 type Issuer = Pick<Member, "auth" | "clusterVersion">;
 
 /** The first cluster version whose members accept tokens with a timestamp. */
-const DATED_VERSION = 4;
+const TIMESTAMP_CLUSTER_VERSION = 4;
 const NONCE_BYTES = 9;
 const TOKEN = /^((\d{1,15})\.([\w-]+)(?:\.(\d{1,15})\.[\w-]+)?)\.([\w-]+)$/;
 
@@ -30,11 +30,11 @@ export function issueToken(
   { auth, clusterVersion }: Issuer,
   { clock, randomBytes }: ApiHost,
 ): string {
-  const date =
-    clusterVersion >= DATED_VERSION
+  const timestampAndNonce =
+    clusterVersion >= TIMESTAMP_CLUSTER_VERSION
       ? [clock.wallMs(), Buffer.from(randomBytes(NONCE_BYTES)).toString("base64url")]
       : [];
-  const claim = [since, Buffer.from(name).toString("base64url"), ...date].join(".");
+  const claim = [since, Buffer.from(name).toString("base64url"), ...timestampAndNonce].join(".");
   return `${claim}.${signature(claim, auth.tokenKey)}`;
 }
 
@@ -46,15 +46,16 @@ export function verifyToken(
   token: string,
   issuer: Issuer,
   { expiry, nowMs }: { readonly expiry: TokenExpiry | undefined; readonly nowMs: number },
-): SignedIn | undefined {
+): UserPrincipal | undefined {
   const { tokenKey } = issuer.auth;
-  const [, claim = "", since = "", name = "", issued, given = ""] = TOKEN.exec(token) ?? [];
-  if (tokenKey.length === 0 || !isEqual(given, signature(claim, tokenKey))) return undefined;
+  const [, claim = "", since = "", name = "", issued, givenSignature = ""] = TOKEN.exec(token) ?? [];
+  if (tokenKey.length === 0 || !isEqual(givenSignature, signature(claim, tokenKey))) return undefined;
   if (expiry !== undefined) {
     // A token without a timestamp counts as newly issued while the cluster still issues such tokens. After the upgrade,
     // the token remains valid only while it stays in use.
-    const undatedMs = issuer.clusterVersion >= DATED_VERSION ? Number.NEGATIVE_INFINITY : nowMs;
-    if (!expiry.use(token, { issuedMs: issued === undefined ? undatedMs : Number(issued), nowMs })) return undefined;
+    const defaultIssuedMs = issuer.clusterVersion >= TIMESTAMP_CLUSTER_VERSION ? Number.NEGATIVE_INFINITY : nowMs;
+    if (!expiry.use(token, { issuedMs: issued === undefined ? defaultIssuedMs : Number(issued), nowMs }))
+      return undefined;
   }
   return { name: Buffer.from(name, "base64url").toString(), since: Number(since) };
 }

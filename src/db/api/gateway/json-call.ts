@@ -12,12 +12,12 @@ import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
 import type { CompactionWait } from "../service.ts";
 import {
   type Answer,
+  type AnyMessageInit,
   type BoundMethod,
   type Call,
   cancelledError,
   deadlineError,
   Encoded,
-  type Init,
   type PreparedSeries,
   type Responses,
 } from "../service.ts";
@@ -34,14 +34,14 @@ const JSON_FACTOR = 2;
 const SMALL_CHARACTERS_MAX = 262_144;
 
 /** Implements a call and its response stream on top of an HTTP request and response. */
-export class JsonCall implements Call, Responses<Init> {
+export class JsonCall implements Call, Responses<AnyMessageInit> {
   private readonly request: HttpRequest;
   private readonly response: HttpResponse;
   private readonly method: BoundMethod;
   private readonly host: ApiHost;
   private cancelListeners: (() => void)[] = [];
   /** The last of the lines that are being written chunk by chunk. Further lines are queued behind it. */
-  private writing: Promise<void> | undefined;
+  private lastQueuedWrite: Promise<void> | undefined;
   /** Captured in the constructor, because a closed socket has no address. */
   readonly client: string | undefined;
   isCancelled = false;
@@ -59,22 +59,22 @@ export class JsonCall implements Call, Responses<Init> {
   }
 
   /**
-   * Runs `answer`. If the timeout in the Grpc-Timeout header expires first, cancels the call and rejects; `answer` must
-   * then send nothing more.
+   * Runs `runHandler`. If the timeout in the Grpc-Timeout header expires first, cancels the call and rejects;
+   * `runHandler` must then send nothing more.
    */
-  async withDeadline(answer: () => Promise<void>): Promise<void> {
+  async withDeadline(runHandler: () => Promise<void>): Promise<void> {
     const timeoutMs = this.timeoutMs();
     if (isExpired(timeoutMs)) throw deadlineError();
-    const answering = answer();
-    if (timeoutMs === undefined) return answering;
-    const late = Promise.withResolvers<never>();
+    const handlerDone = runHandler();
+    if (timeoutMs === undefined) return handlerDone;
+    const expiry = Promise.withResolvers<never>();
     const timer = this.host.clock.after(timeoutMs, () => {
       this.cancel();
-      late.reject(deadlineError());
-      answering.catch(rethrowBug); // nothing else awaits it now
+      expiry.reject(deadlineError());
+      handlerDone.catch(rethrowBug); // nothing else awaits it now
     });
     try {
-      await Promise.race([answering, late.promise]);
+      await Promise.race([handlerDone, expiry.promise]);
     } finally {
       timer.cancel();
     }
@@ -110,10 +110,10 @@ export class JsonCall implements Call, Responses<Init> {
   }
 
   get writable(): boolean {
-    return this.writing === undefined && !this.response.writableNeedDrain;
+    return this.lastQueuedWrite === undefined && !this.response.writableNeedDrain;
   }
 
-  send(message: Answer<Init>): void {
+  send(message: Answer<AnyMessageInit>): void {
     if (this.isCancelled) return;
     if (!this.response.headersSent) {
       this.response.writeHead(200, { "content-type": "application/json" });
@@ -123,21 +123,21 @@ export class JsonCall implements Call, Responses<Init> {
     if (message instanceof Encoded) {
       const chunks = [...message.chunks]; // they may be read twice
       this.queueLine(() => jsonChunks(output, chunks), message.release);
-    } else if (this.writing !== undefined) this.queueLine(() => [toJsonText(output, message)]);
+    } else if (this.lastQueuedWrite !== undefined) this.queueLine(() => [toJsonText(output, message)]);
     else this.response.write(`{"result":${toJsonText(output, message)}}\n`);
   }
 
   /** Resolves when all queued lines are written, so that the response may be ended. */
-  async written(): Promise<void> {
-    while (this.writing !== undefined) await this.writing;
+  async waitForQueuedLines(): Promise<void> {
+    while (this.lastQueuedWrite !== undefined) await this.lastQueuedWrite;
   }
 
   private queueLine(json: () => Iterable<string>, done?: () => void): void {
-    const writing = this.writeLine(json, { after: this.writing }).finally(() => {
-      if (this.writing === writing) this.writing = undefined;
+    const writing = this.writeLine(json, { after: this.lastQueuedWrite }).finally(() => {
+      if (this.lastQueuedWrite === writing) this.lastQueuedWrite = undefined;
       done?.();
     });
-    this.writing = writing;
+    this.lastQueuedWrite = writing;
   }
 
   /**
@@ -177,7 +177,7 @@ export class JsonCall implements Call, Responses<Init> {
       if (this.isCancelled) return;
       this.response.write(chunk);
       await this.host.scheduler.nextTurn();
-      await this.drained();
+      await this.waitForDrain();
     }
   }
 
@@ -197,16 +197,16 @@ export class JsonCall implements Call, Responses<Init> {
     }
   }
 
-  sendSeries(series: PreparedSeries<Init>): void {
+  sendSeries(series: PreparedSeries<AnyMessageInit>): void {
     for (const message of series.messages()) this.send(message);
   }
 
   async drain(): Promise<void> {
-    await this.written();
-    await this.drained();
+    await this.waitForQueuedLines();
+    await this.waitForDrain();
   }
 
-  private drained(): Promise<void> {
+  private waitForDrain(): Promise<void> {
     if (!this.response.writableNeedDrain || this.isCancelled) return Promise.resolve();
     return new Promise((resolve) => {
       this.response.once("drain", resolve);
@@ -234,7 +234,7 @@ function tooLarge(bytes: number, bytesMax: number): RpcError {
 export async function readBody(request: HttpRequest, messageBytesMax: number): Promise<string> {
   let text = "";
   try {
-    for await (const chunk of texts(request)) {
+    for await (const chunk of decodeUtf8Chunks(request)) {
       text += chunk;
       request.retain?.(text.length);
       if (text.length > JSON_FACTOR * messageBytesMax) throw tooLarge(text.length, messageBytesMax);
@@ -252,7 +252,7 @@ export async function* bodyObjects(
 ): AsyncGenerator<string, void, undefined> {
   const splitter = new ObjectSplitter();
   try {
-    for await (const chunk of texts(request)) {
+    for await (const chunk of decodeUtf8Chunks(request)) {
       yield* splitter.push(chunk);
       request.retain?.(splitter.rest.length);
       if (splitter.rest.length > JSON_FACTOR * messageBytesMax) throw tooLarge(splitter.rest.length, messageBytesMax);
@@ -263,7 +263,7 @@ export async function* bodyObjects(
   }
 }
 
-async function* texts(request: HttpRequest): AsyncGenerator<string, void, undefined> {
+async function* decodeUtf8Chunks(request: HttpRequest): AsyncGenerator<string, void, undefined> {
   const decoder = new StringDecoder("utf8");
   try {
     for await (const bytes of request.iterator({ destroyOnReturn: false })) yield decoder.write(bytes);

@@ -27,29 +27,30 @@ interface Source {
 }
 
 function* writeMessage(schema: DescMessage, { bytes, end, text }: Source): Generator<string, void, undefined> {
-  let before: DescField | undefined;
+  let previousField: DescField | undefined;
   text.pending += "{";
-  while (bytes.at < end && !bytes.isAtEnd) {
+  while (bytes.position < end && !bytes.isAtEnd) {
     const number = Number(bytes.varint()) >>> 3;
     const field = schema.fields.find((one) => one.number === number);
     assert(field !== undefined, "every field of a response is in its schema");
-    if (field === before) text.pending += ",";
-    else text.pending += `${endOf(before, ",")}"${field.name}":${field.fieldKind === "list" ? "[" : ""}`;
+    if (field === previousField) text.pending += ",";
+    else
+      text.pending += `${fieldTerminator(previousField, ",")}"${field.name}":${field.fieldKind === "list" ? "[" : ""}`;
     if (field.message === undefined) text.pending += scalarText(field, bytes);
     else {
       const length = Number(bytes.varint());
-      yield* writeMessage(field.message, { bytes, end: bytes.at + length, text });
+      yield* writeMessage(field.message, { bytes, end: bytes.position + length, text });
     }
-    before = field;
+    previousField = field;
     if (text.pending.length < CHUNK_CHARACTERS) continue;
     for (let at = 0; at < text.pending.length; at += CHUNK_CHARACTERS_MAX)
       yield text.pending.slice(at, at + CHUNK_CHARACTERS_MAX);
     text.pending = "";
   }
-  text.pending += `${endOf(before, "")}}`;
+  text.pending += `${fieldTerminator(previousField, "")}}`;
 }
 
-function endOf(field: DescField | undefined, separator: string): string {
+function fieldTerminator(field: DescField | undefined, separator: string): string {
   return field === undefined ? "" : `${field.fieldKind === "list" ? "]" : ""}${separator}`;
 }
 
@@ -75,7 +76,7 @@ class Cursor {
   private chunk: Uint8Array = new Uint8Array(0);
   private offset = 0;
   /** Bytes read so far. */
-  at = 0;
+  position = 0;
 
   constructor(chunks: Iterable<Uint8Array>) {
     this.chunks = chunks[Symbol.iterator]();
@@ -114,7 +115,7 @@ class Cursor {
       left -= part.length;
       this.offset += part.length;
     }
-    this.at += length;
+    this.position += length;
     const [first] = parts;
     if (parts.length === 1 && first !== undefined) return Buffer.from(first.buffer, first.byteOffset, first.length);
     return Buffer.concat(parts);
@@ -122,7 +123,7 @@ class Cursor {
 
   private byte(): number {
     assert(!this.isAtEnd, "a protobuf message must not end in the middle of a field");
-    this.at++;
+    this.position++;
     return this.chunk[this.offset++] ?? 0;
   }
 }

@@ -13,7 +13,7 @@ import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
 import { GATEWAY_PATHS, gatewayPathOf } from "./gateway-paths.ts";
 import { bodyObjects, JsonCall, readBody } from "./json-call.ts";
 import { jsonChunks } from "./json-chunks.ts";
-import { hasMoreValues } from "./json-scanner.ts";
+import { exceedsValueCount } from "./json-scanner.ts";
 import { fromJsonText, toJsonText } from "./json-text.ts";
 
 type Request = MessageShape<DescMessage>;
@@ -69,8 +69,8 @@ export class JsonGateway {
 
   private async serveMethod(path: string, request: HttpRequest, response: HttpResponse): Promise<void> {
     const method = this.methods.get(GATEWAY_PATHS.get(path) ?? "");
-    if (method === undefined) plain(response, 404, "Not Found");
-    else if (request.method !== "POST") plain(response, 405, "Method Not Allowed");
+    if (method === undefined) sendPlainText(response, 404, "Not Found");
+    else if (request.method !== "POST") sendPlainText(response, 405, "Method Not Allowed");
     else await this.answer(method, request, response);
   }
 
@@ -101,8 +101,8 @@ export class JsonGateway {
         method.kind === "unary"
           ? { error: message, code: status, message }
           : { error: { grpc_code: status, http_code: httpStatus, message, http_status: httpText, code: status } };
-      await call.written();
-      json(response, httpStatus, body);
+      await call.waitForQueuedLines();
+      sendJson(response, httpStatus, body);
     }
     request.resume(); // the connection is reusable once the rest of the request is read
     observer?.handled?.(method, status, host.clock.now() - startedAt);
@@ -114,16 +114,16 @@ export class JsonGateway {
     { request, response }: Exchange,
   ): Promise<void> {
     const message = await this.decode(method, await readBody(request, this.options.messageBytesMax), call);
-    const answered = await method.handle(message as never, call);
+    const result = await method.handle(message as never, call);
     try {
       if (call.isCancelled) return;
       response.writeHead(200, { "content-type": "application/json" });
-      if (answered instanceof Encoded) {
-        await call.write(jsonChunks(method.output, answered.chunks), answered.compactionWait);
-      } else response.write(toJsonText(method.output, answered));
+      if (result instanceof Encoded) {
+        await call.write(jsonChunks(method.output, result.chunks), result.compactionWait);
+      } else response.write(toJsonText(method.output, result));
       response.end();
     } finally {
-      if (answered instanceof Encoded) answered.release();
+      if (result instanceof Encoded) result.release();
     }
   }
 
@@ -138,7 +138,7 @@ export class JsonGateway {
     } else {
       await method.handle(this.messages(method, request, call) as never, call, call);
     }
-    await call.written();
+    await call.waitForQueuedLines();
     if (call.isCancelled) return;
     if (!response.headersSent) response.writeHead(200, { "content-type": "application/json" });
     response.end();
@@ -155,20 +155,20 @@ export class JsonGateway {
   }
 
   private async decode(method: BoundMethod, text: string, call: JsonCall): Promise<Request> {
-    if (hasMoreValues(text, NARROW_FIELDS_MAX)) await method.checkCaller?.(call);
+    if (exceedsValueCount(text, NARROW_FIELDS_MAX)) await method.checkCaller?.(call);
     const message = fromJsonText(method.input, text);
     call.setRequest(message, text.length, this.options.messageBytesMax);
     return message;
   }
 }
 
-function plain(response: HttpResponse, status: number, text: string): void {
+function sendPlainText(response: HttpResponse, status: number, text: string): void {
   response.writeHead(status, { "content-type": "text/plain; charset=utf-8", "x-content-type-options": "nosniff" });
   response.end(`${text}\n`);
 }
 
 /** Sends a whole response, or the last line of a stream. */
-function json(response: HttpResponse, status: number, body: object): void {
+function sendJson(response: HttpResponse, status: number, body: object): void {
   if (response.destroyed) return;
   if (!response.headersSent) response.writeHead(status, { "content-type": "application/json" });
   response.end(`${JSON.stringify(body)}\n`);

@@ -27,7 +27,7 @@ class Scanner {
 }
 
 /** Stops scanning as soon as the limit is exceeded. */
-export function hasMoreValues(text: string, valuesMax: number): boolean {
+export function exceedsValueCount(text: string, valuesMax: number): boolean {
   if (text.length <= valuesMax) return false;
   const scanner = new Scanner();
   for (let at = 0; at < text.length && scanner.values <= valuesMax; at++) scanner.read(text.charCodeAt(at));
@@ -35,7 +35,7 @@ export function hasMoreValues(text: string, valuesMax: number): boolean {
 }
 
 /** Whether objects and lists are nested more than `depthMax` deep. */
-export function isDeeper(text: string, depthMax: number): boolean {
+export function exceedsDepth(text: string, depthMax: number): boolean {
   if (text.length <= depthMax) return false;
   const scanner = new Scanner();
   for (let at = 0; at < text.length && scanner.depth <= depthMax; at++) scanner.read(text.charCodeAt(at));

@@ -12,7 +12,7 @@ import {
 import { isReflectList, isReflectMessage, type ReflectMessage, reflect } from "@bufbuild/protobuf/reflect";
 import { messageOf } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
-import { isDeeper } from "./json-scanner.ts";
+import { exceedsDepth } from "./json-scanner.ts";
 
 /** A number with so many digits may not fit into a double. */
 const LONG_NUMBER = /(?<!\d)\d{16}/;
@@ -29,9 +29,10 @@ const DEPTH_MAX = 700;
  * are rejected. Throws RpcError for invalid input.
  */
 export function fromJsonText<Schema extends DescMessage>(schema: Schema, text: string): MessageShape<Schema> {
-  if (isDeeper(text, DEPTH_MAX)) throw new RpcError("invalid-argument", `the JSON is nested deeper than ${DEPTH_MAX}`);
+  if (exceedsDepth(text, DEPTH_MAX))
+    throw new RpcError("invalid-argument", `the JSON is nested deeper than ${DEPTH_MAX}`);
   try {
-    const value = text.trim() === "" ? {} : (parsed(text) ?? {});
+    const value = text.trim() === "" ? {} : (parseJson(text) ?? {});
     return fromJson(schema, withKnownFields(schema, value), { recursionLimit: DEPTH_MAX });
   } catch (error) {
     throw new RpcError("invalid-argument", messageOf(error));
@@ -39,14 +40,14 @@ export function fromJsonText<Schema extends DescMessage>(schema: Schema, text: s
 }
 
 export function toJsonText<Schema extends DescMessage>(schema: Schema, message: MessageInitShape<Schema>): string {
-  return JSON.stringify(jsonOf(reflect(schema, create(schema, message))));
+  return JSON.stringify(messageToJson(reflect(schema, create(schema, message))));
 }
 
 /**
  * Converts a message to JSON. Replaces the library's toJson, which blocks the event loop for a second to encode a
  * megabyte as base64.
  */
-function jsonOf(message: ReflectMessage): JsonValue {
+function messageToJson(message: ReflectMessage): JsonValue {
   const json: Record<string, JsonValue> = {};
   for (const field of message.sortedFields) {
     if (!message.isSet(field)) continue;
@@ -59,7 +60,7 @@ function jsonOf(message: ReflectMessage): JsonValue {
 }
 
 function valueJson(field: DescField, value: unknown): JsonValue {
-  if (isReflectMessage(value)) return jsonOf(value);
+  if (isReflectMessage(value)) return messageToJson(value);
   if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
   if (typeof value === "bigint") return value.toString();
   if (typeof value === "number") return field.enum?.value[value]?.name ?? value;
@@ -67,7 +68,7 @@ function valueJson(field: DescField, value: unknown): JsonValue {
   throw new Error(`${field} cannot be encoded as JSON`);
 }
 
-function parsed(text: string): JsonValue {
+function parseJson(text: string): JsonValue {
   return (LONG_NUMBER.test(text) ? JSON.parse(text, keepLongNumber) : JSON.parse(text)) as JsonValue;
 }
 
@@ -87,12 +88,12 @@ function withKnownFields(schema: DescMessage, value: JsonValue): JsonValue {
   return Object.fromEntries(
     Object.entries(value).flatMap(([name, inner]) => {
       const field = schema.fields.find((one) => one.name === name || one.jsonName === name);
-      return field === undefined || inner === null ? [] : [[name, knownValue(field, inner)]];
+      return field === undefined || inner === null ? [] : [[name, sanitizeFieldValue(field, inner)]];
     }),
   );
 }
 
-function knownValue(field: DescField, value: JsonValue): JsonValue {
+function sanitizeFieldValue(field: DescField, value: JsonValue): JsonValue {
   const { message } = field;
   const isLong = field.scalar === ScalarType.INT64 || field.scalar === ScalarType.UINT64;
   if (isLong && typeof value === "string" && value.length > NUMBER_CHARACTERS_MAX)

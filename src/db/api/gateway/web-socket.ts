@@ -60,7 +60,7 @@ class RequestOverSocket extends Readable implements HttpRequest {
   readonly headers: http.IncomingHttpHeaders;
   readonly socket: Socket;
   private readonly webSocket: WebSocket;
-  private readonly upgraded: Pick<HttpRequest, "retain">;
+  private readonly upgradeRequest: Pick<HttpRequest, "retain">;
   /** Bytes of the incomplete WebSocket message. */
   private messageBytes = 0;
   /** Bytes of incomplete JSON from complete messages. */
@@ -70,9 +70,9 @@ class RequestOverSocket extends Readable implements HttpRequest {
     super();
     const { url, headers } = request;
     this.webSocket = socket;
-    this.upgraded = request;
-    request.socket.on("data", (bytes) => this.count(this.messageBytes + bytes.length));
-    for (const complete of ["message", "ping", "pong"]) socket.on(complete, () => this.count(0));
+    this.upgradeRequest = request;
+    request.socket.on("data", (bytes) => this.updateRetainedBytes(this.messageBytes + bytes.length));
+    for (const complete of ["message", "ping", "pong"]) socket.on(complete, () => this.updateRetainedBytes(0));
     this.url = url;
     this.socket = request.socket;
     const token = tokenOf(headers);
@@ -89,12 +89,12 @@ class RequestOverSocket extends Readable implements HttpRequest {
 
   retain(bytes: number): void {
     this.retainedBytes = bytes;
-    this.count(this.messageBytes);
+    this.updateRetainedBytes(this.messageBytes);
   }
 
-  private count(messageBytes: number): void {
+  private updateRetainedBytes(messageBytes: number): void {
     this.messageBytes = messageBytes;
-    this.upgraded.retain?.(messageBytes + this.retainedBytes);
+    this.upgradeRequest.retain?.(messageBytes + this.retainedBytes);
   }
 }
 

@@ -43,7 +43,7 @@ export function decodeRequest<Schema extends DescMessage>(schema: Schema, bytes:
  * Counts fields, known or not, at all levels. Stops at the limit, or at malformed bytes, where `decodeRequest` stops
  * too.
  */
-export function hasMoreFields(schema: DescMessage, bytes: Uint8Array, fieldsMax: number): boolean {
+export function exceedsFieldCount(schema: DescMessage, bytes: Uint8Array, fieldsMax: number): boolean {
   if (bytes.length <= fieldsMax) return false;
   try {
     new WireCheck(bytes, fieldsMax).message(shapeOf(schema), bytes.length, 0);
@@ -56,8 +56,8 @@ export function hasMoreFields(schema: DescMessage, bytes: Uint8Array, fieldsMax:
 class TooManyFields extends Error {}
 
 function shapeOf(schema: DescMessage): Shape {
-  const known = shapes.get(schema);
-  if (known !== undefined) return known;
+  const cached = shapes.get(schema);
+  if (cached !== undefined) return cached;
   const shape = {
     name: schema.name,
     fields: new Map(schema.fields.map((field) => [field.number, fieldOf(field)])),
@@ -105,8 +105,8 @@ class WireCheck {
   }
 
   private field(field: Field, { wireType, end, depth }: { wireType: number; end: number; depth: number }): void {
-    const isRight = wireType === field.wireType || (field.canBePacked && wireType === DELIMITED);
-    if (!isRight) throw new Error(`proto: wrong wireType = ${wireType} for field ${field.name}`);
+    const isValidWireType = wireType === field.wireType || (field.canBePacked && wireType === DELIMITED);
+    if (!isValidWireType) throw new Error(`proto: wrong wireType = ${wireType} for field ${field.name}`);
     const from = this.at;
     if (field.shape === undefined) this.skip(wireType, end, depth);
     else this.message(field.shape(), this.endOfDelimited(end), depth + 1);

@@ -38,13 +38,13 @@ test("GrpcCall passes a handler's AssertionError to the connection instead of re
     ended: nothing,
     connection: {
       host: createApiHost(systemClock),
-      held: nothing,
-      answered: nothing,
+      adjustHeldBytes: nothing,
+      onResponseQueued: nothing,
       client: "",
       certificateUser: () => undefined,
       isOverUnreadLimit: () => false,
       whenUnderLimit: nothing,
-      broken: (error) => broken.push(error),
+      onInternalError: (error) => broken.push(error),
     },
   });
   call.data(new Uint8Array(5));

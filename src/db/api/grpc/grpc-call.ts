@@ -8,7 +8,7 @@ import {
   ERROR,
   GrpcMessageReader,
   type HeaderField,
-  prefixOf,
+  messagePrefixOf,
   type ServerStream,
   type StreamListener,
 } from "../../../protocol/http2/index.ts";
@@ -17,18 +17,18 @@ import { type ApiHost, DELAY_MS_MAX } from "../host.ts";
 import { NotCapableError } from "../rejection.ts";
 import {
   type Answer,
+  type AnyMessageInit,
   type BoundMethod,
   type Call,
   deadlineError,
   Encoded,
   HIGH_WATER_BYTES,
-  type Init,
   type PreparedSeries,
   type Responses,
-  WHOLE_BYTES_MAX,
+  UNCHUNKED_BYTES_MAX,
 } from "../service.ts";
 import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
-import { decodeRequest, hasMoreFields } from "./decode-request.ts";
+import { decodeRequest, exceedsFieldCount } from "./decode-request.ts";
 import { OK_TRAILERS, RESPONSE_HEADERS, statusTrailers } from "./header-blocks.ts";
 import { RequestQueue } from "./request-queue.ts";
 
@@ -49,9 +49,9 @@ export interface GrpcCallOptions {
 export interface CallConnection {
   readonly host: ApiHost;
   /** Adjusts the memory counted for unfinished requests. */
-  held(change: number): void;
+  adjustHeldBytes(change: number): void;
   /** Reports that a stream has queued response data, which counts towards the unread limit. */
-  answered(): void;
+  onResponseQueued(): void;
   /** Whether the client has too many unread responses, so that reads must wait. */
   isOverUnreadLimit(): boolean;
   /** Resolves with the bytes in the kernel's send queue if the socket is congested, and otherwise with 0. */
@@ -59,7 +59,7 @@ export interface CallConnection {
   /** Calls `resume` when the client has read more. */
   whenUnderLimit(resume: () => void): void;
   /** Closes the connection after an internal error that isn't the outcome of a call. */
-  broken(error: unknown): void;
+  onInternalError(error: unknown): void;
   /** See Call.client. */
   readonly client: string;
   /** See Call.certificateUser. */
@@ -76,17 +76,17 @@ export async function backlogBytesOf(
 }
 
 /** Serves one call. The connection reports what happens on its stream. */
-export class GrpcCall implements StreamListener, Call, Responses<Init> {
+export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit> {
   private readonly stream: ServerStream;
   private readonly method: BoundMethod;
   private readonly fields: readonly HeaderField[];
   private readonly messageBytesMax: number;
   private readonly reader: GrpcMessageReader;
-  private readonly report: (status: number) => void;
+  private readonly onEnded: (status: number) => void;
   private readonly connection: CallConnection;
   private readonly deadline: Timer | undefined;
   private readonly requests: RequestQueue | undefined;
-  private single: Uint8Array | undefined;
+  private singleRequest: Uint8Array | undefined;
   private heldBytes = 0;
   private cancelListeners: (() => void)[] = [];
   private drainListeners: (() => void)[] = [];
@@ -100,7 +100,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     this.fields = fields;
     this.messageBytesMax = messageBytesMax;
     this.reader = new GrpcMessageReader(messageBytesMax);
-    this.report = ended;
+    this.onEnded = ended;
     this.connection = connection;
     if (timeoutMs !== undefined && timeoutMs <= DELAY_MS_MAX) {
       this.deadline = connection.host.clock.after(timeoutMs, () => this.fail(deadlineError()));
@@ -136,7 +136,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   data(bytes: Uint8Array): void {
     if (this.state === "over") return;
     const fault = this.reader.push(bytes, (message) => this.received(message));
-    this.countHeld();
+    this.updateHeldBytes();
     if (fault === undefined) return;
     if (fault.fault === "compressed") {
       this.fail(new RpcError("internal", "grpc: compressed flag set with identity or empty encoding"));
@@ -150,11 +150,11 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     if (this.state === "over") return;
     this.requests?.end();
     if (this.requests !== undefined) return;
-    const message = this.single;
-    this.single = undefined;
-    this.hold(0);
+    const message = this.singleRequest;
+    this.singleRequest = undefined;
+    this.setHeldBytes(0);
     if (message === undefined) this.fail(new RpcError("internal", "the call ended without a request"));
-    else if (this.isWide(message)) void this.answerWide(message);
+    else if (this.hasManyFields(message)) void this.checkCallerAndAnswer(message);
     else this.answer(message);
   }
 
@@ -175,17 +175,17 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     return this.stream.queuedBytes < HIGH_WATER_BYTES;
   }
 
-  send(response: Answer<Init>): void {
+  send(response: Answer<AnyMessageInit>): void {
     if (this.state === "over") return;
-    this.begin();
-    this.sendMessage(this.encoded(response));
+    this.sendHeadersOnce();
+    this.sendMessage(this.encodeResponse(response));
   }
 
-  sendSeries(series: PreparedSeries<Init>): void {
+  sendSeries(series: PreparedSeries<AnyMessageInit>): void {
     if (this.state === "over") return;
-    this.begin();
+    this.sendHeadersOnce();
     this.stream.sendData(series.delimited());
-    this.connection.answered();
+    this.connection.onResponseQueued();
   }
 
   drain(): Promise<void> {
@@ -199,13 +199,13 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     return this.state === "over";
   }
 
-  private countHeld(): void {
+  private updateHeldBytes(): void {
     if (this.isOver) return;
-    this.hold(this.reader.heldBytes + (this.single?.length ?? 0) + (this.requests?.heldBytes ?? 0));
+    this.setHeldBytes(this.reader.heldBytes + (this.singleRequest?.length ?? 0) + (this.requests?.heldBytes ?? 0));
   }
 
-  private hold(bytes: number): void {
-    this.connection.held(bytes - this.heldBytes);
+  private setHeldBytes(bytes: number): void {
+    this.connection.adjustHeldBytes(bytes - this.heldBytes);
     this.heldBytes = bytes;
   }
 
@@ -213,7 +213,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     if (this.state === "over") return;
     if (this.requestBytes === 0) this.requestBytes = message.length;
     if (this.requests === undefined) {
-      if (this.single === undefined) this.single = message;
+      if (this.singleRequest === undefined) this.singleRequest = message;
       else this.fail(new RpcError("internal", "the call has more than one request"));
     } else if (!this.requests.push(message)) {
       this.fail(new RpcError("resource-exhausted", "etcdserver: too many requests"));
@@ -221,23 +221,23 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   }
 
   /** Decodes each message when the handler asks for it, so none is decoded for a caller that is rejected. */
-  private async *decodedRequests(messages: RequestQueue): AsyncGenerator<Init, void, undefined> {
+  private async *decodedRequests(messages: RequestQueue): AsyncGenerator<AnyMessageInit, void, undefined> {
     const { scheduler } = this.connection.host;
     for await (const message of messages) {
       if (!scheduler.hasTime()) await scheduler.nextTurn();
-      if (this.isWide(message)) await this.method.checkCaller?.(this);
-      this.countHeld();
-      const request = this.isOver ? undefined : this.decoded(message);
+      if (this.hasManyFields(message)) await this.method.checkCaller?.(this);
+      this.updateHeldBytes();
+      const request = this.isOver ? undefined : this.decodeOrFail(message);
       if (request === undefined) return;
       yield request;
     }
   }
 
-  private isWide(message: Uint8Array): boolean {
-    return hasMoreFields(this.method.input, message, NARROW_FIELDS_MAX);
+  private hasManyFields(message: Uint8Array): boolean {
+    return exceedsFieldCount(this.method.input, message, NARROW_FIELDS_MAX);
   }
 
-  private async answerWide(message: Uint8Array): Promise<void> {
+  private async checkCallerAndAnswer(message: Uint8Array): Promise<void> {
     try {
       await this.method.checkCaller?.(this);
       this.answer(message);
@@ -248,8 +248,8 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
 
   private answer(message: Uint8Array): void {
     const method = this.method;
-    if (this.state === "over" || this.isDeferred(message)) return;
-    const request = this.decoded(message);
+    if (this.state === "over" || this.deferIfOverLimit(message)) return;
+    const request = this.decodeOrFail(message);
     if (request === undefined) return;
     if (method.kind === "server_stream") {
       void this.answerStream(() => method.handle(request as never, this, this));
@@ -259,14 +259,17 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   }
 
   /** Defers a read while the client has too many unread responses, and returns whether it did. Writes never wait. */
-  private isDeferred(message: Uint8Array): boolean {
+  private deferIfOverLimit(message: Uint8Array): boolean {
     if (!this.method.isRepeatable || !this.connection.isOverUnreadLimit()) return false;
     this.connection.whenUnderLimit(() => this.answer(message));
     return true;
   }
 
   /** Responds synchronously if the handler returns synchronously, without allocating a promise. */
-  private answerUnary(handle: () => Promise<Answer<Init>> | Answer<Init>, message: Uint8Array): void {
+  private answerUnary(
+    handle: () => Promise<Answer<AnyMessageInit>> | Answer<AnyMessageInit>,
+    message: Uint8Array,
+  ): void {
     try {
       const response = handle();
       if (response instanceof Promise)
@@ -284,7 +287,7 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     try {
       await handle();
       if (this.state === "over") return;
-      this.begin();
+      this.sendHeadersOnce();
       this.stream.sendTrailers(OK_TRAILERS);
       this.finish(0);
     } catch (error) {
@@ -292,10 +295,10 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     }
   }
 
-  private succeed(response: Answer<Init>, message: Uint8Array): void {
+  private succeed(response: Answer<AnyMessageInit>, message: Uint8Array): void {
     try {
-      const answer = this.encoded(response);
-      if (answer.length > WHOLE_BYTES_MAX) void this.answerStream(() => this.sendChunks(answer));
+      const answer = this.encodeResponse(response);
+      if (answer.length > UNCHUNKED_BYTES_MAX) void this.answerStream(() => this.sendChunks(answer));
       else this.sendWhole(answer, message);
     } catch (error) {
       this.fail(error); // the response can't be encoded
@@ -304,8 +307,8 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
 
   /** If the client is over its limit, the response is dropped, and computed again later. */
   private sendWhole(answer: Encoded, message: Uint8Array): void {
-    if (this.state === "over" || this.isDeferred(message)) return answer.release();
-    this.begin();
+    if (this.state === "over" || this.deferIfOverLimit(message)) return answer.release();
+    this.sendHeadersOnce();
     this.sendMessage(answer);
     this.stream.sendTrailers(OK_TRAILERS);
     this.finish(0);
@@ -318,12 +321,12 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     const reader = compactionWait && { compactionWait, backlogBytes };
     try {
       if (answer.length > MESSAGE_BYTES_LIMIT) throw tooLarge(answer.length);
-      this.begin();
-      this.stream.sendData(prefixOf(answer));
+      this.sendHeadersOnce();
+      this.stream.sendData(messagePrefixOf(answer));
       for (const chunk of answer.chunks) {
         if (this.isOver) return;
         this.stream.sendData(chunk);
-        this.connection.answered();
+        this.connection.onResponseQueued();
         await drainWithTimeout(this, this.connection.host.clock, reader);
       }
     } catch (error) {
@@ -346,18 +349,18 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   /** Called from timers and promises, so it throws only errors that must stop the process. */
   private fail(error: unknown): void {
     if (this.state === "over") return;
-    if (error instanceof AssertionError) return this.connection.broken(error);
+    if (error instanceof AssertionError) return this.connection.onInternalError(error);
     try {
-      const { status, message } = error instanceof RpcError ? error : unexpected(error);
+      const { status, message } = error instanceof RpcError ? error : toUnknownError(error);
       const reason = error instanceof NotCapableError ? error.reason : undefined;
       this.stream.sendTrailers(statusTrailers(status, message, { whole: this.state === "receiving", reason }));
       this.finish(status);
     } catch (thrown) {
-      this.connection.broken(thrown);
+      this.connection.onInternalError(thrown);
     }
   }
 
-  private begin(): void {
+  private sendHeadersOnce(): void {
     if (this.state !== "receiving") return;
     this.state = "responding";
     this.stream.sendHeaders(RESPONSE_HEADERS);
@@ -366,16 +369,16 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
   private finish(status: number): void {
     if (this.state === "over") return;
     this.state = "over";
-    this.hold(0);
+    this.setHeldBytes(0);
     this.deadline?.cancel();
     this.requests?.end();
     if (status !== 0) for (const listener of this.cancelListeners) listener();
     this.cancelListeners = [];
     this.drained();
-    this.report(status);
+    this.onEnded(status);
   }
 
-  private decoded(message: Uint8Array): Init | undefined {
+  private decodeOrFail(message: Uint8Array): AnyMessageInit | undefined {
     try {
       return decodeRequest(this.method.input, message);
     } catch (error) {
@@ -387,16 +390,16 @@ export class GrpcCall implements StreamListener, Call, Responses<Init> {
     }
   }
 
-  private encoded(response: Answer<Init>): Encoded {
+  private encodeResponse(response: Answer<AnyMessageInit>): Encoded {
     const { output } = this.method;
     return response instanceof Encoded ? response : Encoded.whole([toBinary(output, create(output, response))]);
   }
 
   private sendMessage(answer: Encoded): void {
-    this.stream.sendData(prefixOf(answer));
+    this.stream.sendData(messagePrefixOf(answer));
     for (const chunk of answer.chunks) this.stream.sendData(chunk);
     answer.release();
-    this.connection.answered();
+    this.connection.onResponseQueued();
   }
 }
 
@@ -408,6 +411,6 @@ function tooLarge(bytes: number): RpcError {
   );
 }
 
-function unexpected(error: unknown): RpcError {
+function toUnknownError(error: unknown): RpcError {
   return new RpcError("unknown", messageOf(error));
 }

@@ -27,15 +27,15 @@ export function openCall(
   if (headers === undefined) return undefined;
   const { path, encoding, timeout } = headers;
   const method = methods.get(path);
-  if (method === undefined) return refused(stream, new RpcError("unimplemented", unknownMethod(methods, path)));
+  if (method === undefined) return refuseStream(stream, new RpcError("unimplemented", unknownMethod(methods, path)));
   if (encoding !== "identity") {
     const message = `grpc: Decompressor is not installed for grpc-encoding "${encoding}"`;
-    return refused(stream, new RpcError("unimplemented", message));
+    return refuseStream(stream, new RpcError("unimplemented", message));
   }
   const timeoutMs = timeout === undefined ? undefined : readTimeout(timeout);
   if (timeout !== undefined && timeoutMs === undefined)
-    return refused(stream, new RpcError("internal", `malformed grpc-timeout: ${timeout}`));
-  if (isExpired(timeoutMs)) return refused(stream, deadlineError());
+    return refuseStream(stream, new RpcError("internal", `malformed grpc-timeout: ${timeout}`));
+  if (isExpired(timeoutMs)) return refuseStream(stream, deadlineError());
   const startedAt = host.clock.now();
   observer?.started?.(method, fields.find(({ name }) => name === "client-api-version")?.value);
   const ended = (status: number): void => observer?.handled?.(method, status, host.clock.now() - startedAt);
@@ -43,10 +43,10 @@ export function openCall(
 }
 
 /** Rejects a stream before its request is read. */
-function refused(stream: ServerStream, { status, message }: RpcError): StreamListener {
-  const nothing = () => undefined;
+function refuseStream(stream: ServerStream, { status, message }: RpcError): StreamListener {
+  const noop = () => undefined;
   stream.sendTrailers(statusTrailers(status, message, { whole: true }));
-  return { data: nothing, ended: nothing, cancelled: () => stream.reset(ERROR.cancel), drained: nothing };
+  return { data: noop, ended: noop, cancelled: () => stream.reset(ERROR.cancel), drained: noop };
 }
 
 /** grpc-go's text, which clients may look for. */

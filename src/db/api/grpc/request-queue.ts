@@ -7,7 +7,7 @@ const QUEUED_BYTES_MAX = 4_194_304;
 const MESSAGE_OVERHEAD_BYTES = 200;
 
 export class RequestQueue implements AsyncIterable<Uint8Array> {
-  private arrived: Uint8Array[] = [];
+  private queue: Uint8Array[] = [];
   private messages = 0;
   private bytes = 0;
   private ended = false;
@@ -22,7 +22,7 @@ export class RequestQueue implements AsyncIterable<Uint8Array> {
   push(message: Uint8Array): boolean {
     // Prefixes count, so that empty messages fill the queue, too.
     if (this.bytes + message.length + this.messages * PREFIX_BYTES > QUEUED_BYTES_MAX) return false;
-    this.arrived.push(message);
+    this.queue.push(message);
     this.messages++;
     this.bytes += message.length;
     this.wake?.();
@@ -44,8 +44,8 @@ export class RequestQueue implements AsyncIterable<Uint8Array> {
         this.wake = undefined;
       }
       // Reversed, because `shift` copies a long array.
-      const batch = this.arrived.reverse();
-      this.arrived = [];
+      const batch = this.queue.reverse();
+      this.queue = [];
       for (let message = batch.pop(); message !== undefined; message = batch.pop()) {
         this.messages--;
         this.bytes -= message.length;

@@ -29,7 +29,7 @@ export interface HttpServerOptions {
  * Whether Node has `shouldUpgradeCallback`. An older one upgrades every request with an "Upgrade" header, which Java's
  * HTTP client sends by default to ask for HTTP/2.
  */
-const HAS_UPGRADES = isNodeSince(24, 9);
+const HAS_UPGRADES = isNodeAtLeast(24, 9);
 
 /**
  * Creates an HTTP server that doesn't listen, but receives sockets as "connection" events. An error in `serve` closes
@@ -65,7 +65,7 @@ export function createHttpServer(
     server.on("upgrade", (request, socket: Socket, first) => {
       socket.on("error", () => socket.destroy()); // Node has removed its own listener
       if (first.length > 0) socket.unshift(first);
-      const response = lastResponse(request, socket);
+      const response = createClosingResponse(request, socket);
       if (response === undefined) socket.destroy();
       else void answer(upgrades.serve, request, response);
     });
@@ -85,7 +85,7 @@ function hasBody({ headers }: http.IncomingMessage): boolean {
  * Creates a response that closes the connection when it finishes. Returns undefined if the client has pipelined the
  * upgrade behind a request whose response still owns the socket.
  */
-function lastResponse(request: http.IncomingMessage, socket: Socket): http.ServerResponse | undefined {
+function createClosingResponse(request: http.IncomingMessage, socket: Socket): http.ServerResponse | undefined {
   const response = new http.ServerResponse(request);
   response.shouldKeepAlive = false;
   try {
@@ -96,7 +96,7 @@ function lastResponse(request: http.IncomingMessage, socket: Socket): http.Serve
   return response.on("finish", () => socket.end());
 }
 
-function isNodeSince(major: number, minor: number): boolean {
+function isNodeAtLeast(major: number, minor: number): boolean {
   const [ownMajor = 0, ownMinor = 0] = process.versions.node.split(".").map(Number);
   return ownMajor > major || (ownMajor === major && ownMinor >= minor);
 }

@@ -47,13 +47,13 @@ export class Http2Connection {
   private readonly socket: ClientSocket;
   private readonly options: Http2Options;
   private readonly connection: ServerConnection;
-  private readonly unread: MemoryAccount;
-  private readonly unfinished: MemoryAccount;
+  private readonly unreadAccount: MemoryAccount;
+  private readonly unfinishedAccount: MemoryAccount;
   /** Bytes of unfinished requests. */
   private unfinishedBytes = 0;
   /** Reads that are deferred until the client has read more of its responses. */
   private readonly waitingReads: (() => void)[] = [];
-  private readonly forCalls: CallConnection;
+  private readonly callConnection: CallConnection;
   /** The stream whose header block is incomplete, and the timeout for completing it. */
   private unfinishedHeaders: number | undefined;
   private headersDeadline: Timer | undefined;
@@ -61,32 +61,32 @@ export class Http2Connection {
   /** The socket's buffer is full. */
   private isCongested = false;
   /** Received frames wait for the next turn of the event loop. */
-  private hasUnhandled = false;
-  private isSilent: boolean;
+  private hasUnhandledFrames = false;
+  private isHandshakeDelayed: boolean;
 
   /** With `isSilent`, nothing is sent, not even SETTINGS, before the first request or `completeHandshake`. */
   constructor(socket: ClientSocket, options: Http2Options, { isSilent = false } = {}) {
-    this.isSilent = isSilent;
+    this.isHandshakeDelayed = isSilent;
     this.socket = socket;
-    this.forCalls = {
+    this.callConnection = {
       host: options.host,
       client: clientOf(socket),
-      held: (change) => {
+      adjustHeldBytes: (change) => {
         this.unfinishedBytes += change;
       },
-      answered: () => this.countUnread(),
-      isOverUnreadLimit: () => this.options.memory.unread.isOver(this.unread),
+      onResponseQueued: () => this.countUnread(),
+      isOverUnreadLimit: () => this.options.memory.unread.isOverShare(this.unreadAccount),
       congestedBytes: async () => (this.isCongested ? options.host.sendQueues.bytesOf(socket) : 0),
       whenUnderLimit: (resume) => void this.waitingReads.push(resume),
-      broken: (error) => this.broken(error),
+      onInternalError: (error) => this.failWithInternalError(error),
       certificateUser: () => this.options.certificateUser?.(this.socket),
     };
     this.options = options;
     const { streamsMax, memory } = options;
-    this.unread = memory.unread.open(socket);
-    this.unfinished = memory.unfinished.open(socket);
+    this.unreadAccount = memory.unread.open(socket);
+    this.unfinishedAccount = memory.unfinished.open(socket);
     this.connection = new ServerConnection({
-      opened: (stream, fields) => this.opened(stream, fields),
+      opened: (stream, fields) => this.onStreamOpened(stream, fields),
       outputReady: () => this.scheduleWrite(),
       ...(streamsMax !== undefined && { streamsMax }),
     });
@@ -113,8 +113,8 @@ export class Http2Connection {
 
   /** Completes a handshake that was delayed. */
   completeHandshake(): void {
-    if (!this.isSilent) return;
-    this.isSilent = false;
+    if (!this.isHandshakeDelayed) return;
+    this.isHandshakeDelayed = false;
     this.scheduleWrite();
   }
 
@@ -133,24 +133,25 @@ export class Http2Connection {
   private handle(bytes?: Uint8Array): void {
     const hasMore = bytes?.length === READ_BYTES_MAX;
     this.guard(() => {
-      this.hasUnhandled = !this.connection.receive(bytes, { hasMore });
+      this.hasUnhandledFrames = !this.connection.receive(bytes, { hasMore });
     });
-    this.options.memory.unfinished.update(this.unfinished, this.unfinishedBytes);
-    if (this.connection.unfinishedHeaders !== this.unfinishedHeaders) this.limitHeaders();
-    if (this.hasUnhandled || hasMore) this.options.host.clock.nextTurn(() => this.handle());
-    this.readOrWait();
+    this.options.memory.unfinished.update(this.unfinishedAccount, this.unfinishedBytes);
+    if (this.connection.unfinishedHeaders !== this.unfinishedHeaders) this.resetHeadersDeadline();
+    if (this.hasUnhandledFrames || hasMore) this.options.host.clock.nextTurn(() => this.handle());
+    this.applyBackpressure();
   }
 
-  private limitHeaders(): void {
+  private resetHeadersDeadline(): void {
     this.headersDeadline?.cancel();
     this.unfinishedHeaders = this.connection.unfinishedHeaders;
     if (this.unfinishedHeaders === undefined || this.socket.destroyed) return;
     this.headersDeadline = this.options.host.clock.after(this.options.headersMsMax, () => this.socket.destroy());
   }
 
-  private readOrWait(): void {
+  private applyBackpressure(): void {
     const { queuedBytes, outputBytes } = this.connection;
-    if (this.hasUnhandled || (this.isCongested && queuedBytes + outputBytes > CONGESTED_BYTES_MAX)) this.socket.pause();
+    if (this.hasUnhandledFrames || (this.isCongested && queuedBytes + outputBytes > CONGESTED_BYTES_MAX))
+      this.socket.pause();
     else if (this.socket.isPaused()) this.socket.resume();
   }
 
@@ -159,40 +160,40 @@ export class Http2Connection {
     try {
       serve();
     } catch (error) {
-      this.broken(error);
+      this.failWithInternalError(error);
     }
   }
 
-  private broken(error: unknown): void {
+  private failWithInternalError(error: unknown): void {
     failConnection(this.socket, error, this.options.observer?.failed);
   }
 
-  private opened(stream: ServerStream, fields: readonly HeaderField[]): StreamListener {
+  private onStreamOpened(stream: ServerStream, fields: readonly HeaderField[]): StreamListener {
     this.completeHandshake();
-    const call = openCall(stream, { fields, connection: this.forCalls }, this.options);
+    const call = openCall(stream, { fields, connection: this.callConnection }, this.options);
     return call ?? this.openExchange(stream, fields);
   }
 
   private openExchange(stream: ServerStream, fields: readonly HeaderField[]): Http2Exchange {
-    const exchange = new Http2Exchange(stream, fields, { ...this.forCalls, socket: this.socket });
+    const exchange = new Http2Exchange(stream, fields, { ...this.callConnection, socket: this.socket });
     const serve = async (): Promise<void> => {
       const { request, response } = exchange;
       if (response.destroyed) return;
       try {
         await this.options.serveHttp(request, response);
       } catch (error) {
-        this.broken(error);
+        this.failWithInternalError(error);
       }
     };
     // As in GrpcCall, a client that leaves too much unread must read before it is served.
-    if (this.forCalls.isOverUnreadLimit()) this.forCalls.whenUnderLimit(() => void serve());
+    if (this.callConnection.isOverUnreadLimit()) this.callConnection.whenUnderLimit(() => void serve());
     else void serve();
     return exchange;
   }
 
   /** Batches all output of one event loop iteration into a single write. */
   private scheduleWrite(): void {
-    if (this.isWriteScheduled || this.isCongested || this.isSilent) return;
+    if (this.isWriteScheduled || this.isCongested || this.isHandshakeDelayed) return;
     this.isWriteScheduled = true;
     this.options.host.clock.nextTurn(() => {
       this.isWriteScheduled = false;
@@ -221,7 +222,7 @@ export class Http2Connection {
   }
 
   private countUnread(): void {
-    this.options.memory.unread.update(this.unread, this.connection.queuedBytes + this.socket.writableLength);
+    this.options.memory.unread.update(this.unreadAccount, this.connection.queuedBytes + this.socket.writableLength);
   }
 
   /**
@@ -229,14 +230,14 @@ export class Http2Connection {
    * therefore write again, so no read waits forever.
    */
   private resumeReads(): void {
-    if (this.options.memory.unread.isOver(this.unread)) return;
+    if (this.options.memory.unread.isOverShare(this.unreadAccount)) return;
     for (const resume of this.waitingReads.splice(0, RESUMED_MAX)) resume();
     this.scheduleWrite();
   }
 
   private drained(): void {
     this.isCongested = false;
-    this.readOrWait();
+    this.applyBackpressure();
     this.scheduleWrite();
   }
 }

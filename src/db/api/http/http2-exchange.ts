@@ -19,7 +19,8 @@ import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 const DROPPED_BYTES_MAX = 16_777_216;
 const CONTINUE = encodeHeaders([{ name: ":status", value: "100" }]);
 
-interface ExchangeConnection extends Pick<CallConnection, "host" | "held" | "answered" | "broken" | "congestedBytes"> {
+interface ExchangeConnection
+  extends Pick<CallConnection, "host" | "adjustHeldBytes" | "onResponseQueued" | "onInternalError" | "congestedBytes"> {
   readonly socket: ClientSocket;
 }
 
@@ -31,7 +32,7 @@ export class Http2Exchange implements StreamListener {
   constructor(stream: ServerStream, fields: readonly HeaderField[], connection: ExchangeConnection) {
     this.request = new Http2Request(stream, { fields, connection });
     this.response = new Http2Response(stream, { request: this.request, connection });
-    this.response.on("error", connection.broken); // a bug in the handler, such as writing after the end
+    this.response.on("error", connection.onInternalError); // a bug in the handler, such as writing after the end
     // Stop reading the request once the response is closed.
     this.response.on("close", () => this.request.destroy());
     if (this.request.headers.expect === "100-continue") stream.sendInterim(CONTINUE);
@@ -72,7 +73,7 @@ class Http2Request extends Readable implements HttpRequest {
     this.stream = stream;
     this.connection = connection;
     this.socket = connection.socket;
-    const { ":method": method = "", ":path": url = "", ":authority": authority, ...headers } = joined(fields);
+    const { ":method": method = "", ":path": url = "", ":authority": authority, ...headers } = joinHeaderFields(fields);
     this.method = method;
     this.url = url;
     this.headers = authority === undefined ? headers : { ...headers, host: authority };
@@ -80,14 +81,14 @@ class Http2Request extends Readable implements HttpRequest {
 
   receive(bytes: Uint8Array): void {
     if (!this.push(Buffer.from(bytes))) this.stream.pause();
-    this.count();
+    this.updateHeldBytes();
   }
 
   /**
    * Discards the rest of a body of known length, then calls `done`. Clients such as curl 7 don't show the response if
    * their upload is reset. A body of unknown length is reset immediately.
    */
-  dropRest(done: () => void): void {
+  discardRemainingBody(done: () => void): void {
     const { missingBytes = 0 } = this.stream;
     if (missingBytes === 0 || missingBytes > DROPPED_BYTES_MAX) return done();
     this.stream.mayStopEarly = true;
@@ -96,7 +97,7 @@ class Http2Request extends Readable implements HttpRequest {
 
   retain(bytes: number): void {
     this.retainedBytes = bytes;
-    this.count();
+    this.updateHeldBytes();
   }
 
   override _read(): void {
@@ -104,19 +105,19 @@ class Http2Request extends Readable implements HttpRequest {
   }
 
   override _destroy(error: Error | null, callback: (error?: Error | null) => void): void {
-    this.count();
+    this.updateHeldBytes();
     callback(error);
   }
 
-  private count(): void {
+  private updateHeldBytes(): void {
     const bytes = this.destroyed || this.readableEnded ? 0 : this.readableLength + this.retainedBytes;
-    this.connection.held(bytes - this.heldBytes);
+    this.connection.adjustHeldBytes(bytes - this.heldBytes);
     this.heldBytes = bytes;
   }
 }
 
 /** Indexes the fields by name, joining the values of repeated fields (RFC 9110, §5.3, and RFC 9113, §8.2.3). */
-function joined(fields: readonly HeaderField[]): Readonly<Record<string, string>> {
+function joinHeaderFields(fields: readonly HeaderField[]): Readonly<Record<string, string>> {
   const values = new Map<string, string>();
   for (const { name, value } of fields) {
     const before = values.get(name);
@@ -131,9 +132,9 @@ class Http2Response extends Writable implements HttpResponse {
   private readonly request: Http2Request;
   private readonly headers = new Map<string, OutgoingHttpHeaders[string]>();
   private status = 200;
-  private head: "open" | "complete" | "sent" = "open";
+  private headerState: "open" | "complete" | "sent" = "open";
   /** The callback of the pending write; called when the stream drains. */
-  private written: (() => void) | undefined;
+  private writeCallback: (() => void) | undefined;
 
   constructor(
     stream: ServerStream,
@@ -146,7 +147,7 @@ class Http2Response extends Writable implements HttpResponse {
   }
 
   get headersSent(): boolean {
-    return this.head !== "open";
+    return this.headerState !== "open";
   }
 
   setHeader(name: string, value: number | string | readonly string[]): this {
@@ -157,13 +158,13 @@ class Http2Response extends Writable implements HttpResponse {
   writeHead(status: number, headers: OutgoingHttpHeaders = {}): this {
     this.status = status;
     for (const [name, value] of Object.entries(headers)) if (value !== undefined) this.setHeader(name, value);
-    this.head = "complete";
+    this.headerState = "complete";
     return this;
   }
 
   flushHeaders(): void {
-    if (this.head === "sent") return;
-    this.head = "sent";
+    if (this.headerState === "sent") return;
+    this.headerState = "sent";
     this.stream.sendHeaders(this.headerBlock());
   }
 
@@ -172,8 +173,8 @@ class Http2Response extends Writable implements HttpResponse {
   }
 
   drained(): void {
-    const written = this.written;
-    this.written = undefined;
+    const written = this.writeCallback;
+    this.writeCallback = undefined;
     written?.();
   }
 
@@ -181,16 +182,16 @@ class Http2Response extends Writable implements HttpResponse {
     if (this.request.method === "HEAD") return callback();
     this.flushHeaders();
     this.stream.sendData(bytes);
-    this.connection.answered();
+    this.connection.onResponseQueued();
     if (this.stream.queuedBytes < HIGH_WATER_BYTES) callback();
-    else this.written = callback;
+    else this.writeCallback = callback;
   }
 
   override _final(callback: () => void): void {
-    this.request.dropRest(() => {
-      if (this.head === "sent") this.stream.end();
+    this.request.discardRemainingBody(() => {
+      if (this.headerState === "sent") this.stream.end();
       else this.stream.sendTrailers(this.headerBlock()); // headers alone are the whole response
-      this.head = "sent";
+      this.headerState = "sent";
       callback();
     });
   }

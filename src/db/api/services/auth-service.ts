@@ -31,10 +31,10 @@ interface NewPassword {
 
 export function authService(member: Member, { host, bcryptCost, jwt }: ApiContext): readonly BoundMethod[] {
   const passwords = new Passwords(host, { cost: bcryptCost });
-  const answer = (): { readonly header: HeaderInit } => ({ header: headerOf(member) });
-  const change = async (changed: AuthChange, call: Call) => {
-    await member.changeUsers({ type: "auth", change: changed, by: currentPrincipal(call, member.auth) });
-    return answer();
+  const baseResponse = (): { readonly header: HeaderInit } => ({ header: headerOf(member) });
+  const applyChange = async (authChange: AuthChange, call: Call) => {
+    await member.changeUsers({ type: "auth", change: authChange, by: currentPrincipal(call, member.auth) });
+    return baseResponse();
   };
   const userOf = (call: Call): User | undefined => {
     const principal = currentPrincipal(call, member.auth);
@@ -43,65 +43,66 @@ export function authService(member: Member, { host, bcryptCost, jwt }: ApiContex
   /** As in etcd, a password takes precedence over a hash. */
   const hashOf = async ({ password, hashedPassword }: NewPassword): Promise<string> =>
     password === "" && hashedPassword !== "" ? decodePasswordHash(hashedPassword) : passwords.hash(password);
-  const ownMethods = bind(Tokens, {
+  const extensionMethods = bind(Tokens, {
     rotateKey: (_request, call) =>
-      change({ type: "rotate-token-key", tokenKey: host.randomBytes(TOKEN_KEY_BYTES) }, call),
+      applyChange({ type: "rotate-token-key", tokenKey: host.randomBytes(TOKEN_KEY_BYTES) }, call),
   });
   const etcdMethods = bind(Auth, {
-    authEnable: (_request, call) => change({ type: "enable", tokenKey: host.randomBytes(TOKEN_KEY_BYTES) }, call),
-    authDisable: (_request, call) => change({ type: "disable" }, call),
+    authEnable: (_request, call) => applyChange({ type: "enable", tokenKey: host.randomBytes(TOKEN_KEY_BYTES) }, call),
+    authDisable: (_request, call) => applyChange({ type: "disable" }, call),
     async authStatus() {
       await member.linearize();
-      return { ...answer(), enabled: member.auth.isEnabled, authRevision: BigInt(member.auth.revision) };
+      return { ...baseResponse(), enabled: member.auth.isEnabled, authRevision: BigInt(member.auth.revision) };
     },
     async authenticate({ name, password }, call) {
       const token = await signIn(member, { name, password, call }, { passwords, jwt, host });
-      return { ...answer(), token };
+      return { ...baseResponse(), token };
     },
-    async userAdd({ name, options, ...given }, call) {
+    async userAdd({ name, options, ...newPassword }, call) {
       if (name === "") throw new RpcError("invalid-argument", "etcdserver: user name is empty");
-      const passwordHash = options?.noPassword === true ? undefined : await hashOf(given);
-      return change({ type: "user-add", user: name, passwordHash }, call);
+      const passwordHash = options?.noPassword === true ? undefined : await hashOf(newPassword);
+      return applyChange({ type: "user-add", user: name, passwordHash }, call);
     },
     async userGet({ name }, call) {
       await member.linearize();
       requireAuth(member, call, userOf(call)?.name === name ? "user" : "root");
-      return { ...answer(), roles: [...known(member.auth.user(name), "user").roles] };
+      return { ...baseResponse(), roles: [...requireFound(member.auth.user(name), "user").roles] };
     },
     async userList(_request, call) {
       await member.linearize();
       requireAuth(member, call, "root");
-      return { ...answer(), users: member.auth.users.map(({ name }) => name) };
+      return { ...baseResponse(), users: member.auth.users.map(({ name }) => name) };
     },
-    userDelete: ({ name }, call) => change({ type: "user-delete", user: name }, call),
-    async userChangePassword({ name, ...given }, call) {
-      const passwordHash = given.password === "" && given.hashedPassword === "" ? "" : await hashOf(given);
-      return change({ type: "user-password", user: name, passwordHash }, call);
+    userDelete: ({ name }, call) => applyChange({ type: "user-delete", user: name }, call),
+    async userChangePassword({ name, ...newPassword }, call) {
+      const passwordHash =
+        newPassword.password === "" && newPassword.hashedPassword === "" ? "" : await hashOf(newPassword);
+      return applyChange({ type: "user-password", user: name, passwordHash }, call);
     },
-    userGrantRole: ({ user, role }, call) => change({ type: "user-grant", user, role }, call),
-    userRevokeRole: ({ name, role }, call) => change({ type: "user-revoke", user: name, role }, call),
+    userGrantRole: ({ user, role }, call) => applyChange({ type: "user-grant", user, role }, call),
+    userRevokeRole: ({ name, role }, call) => applyChange({ type: "user-revoke", user: name, role }, call),
     async roleAdd({ name }, call) {
       if (name === "") throw new RpcError("invalid-argument", "etcdserver: role name is empty");
-      return change({ type: "role-add", role: name }, call);
+      return applyChange({ type: "role-add", role: name }, call);
     },
     async roleGet({ role: name }, call) {
       await member.linearize();
       requireAuth(member, call, userOf(call)?.roles.includes(name) === true ? "user" : "root");
-      const { permissions } = known(member.auth.role(name), "role");
-      return { ...answer(), perm: (name === ROOT ? [ALL_KEYS] : permissions).map(permissionMessage) };
+      const { permissions } = requireFound(member.auth.role(name), "role");
+      return { ...baseResponse(), perm: (name === ROOT ? [ALL_KEYS] : permissions).map(permissionMessage) };
     },
     async roleList(_request, call) {
       await member.linearize();
       requireAuth(member, call, "root");
-      return { ...answer(), roles: member.auth.roles.map(({ name }) => name) };
+      return { ...baseResponse(), roles: member.auth.roles.map(({ name }) => name) };
     },
-    roleDelete: ({ role }, call) => change({ type: "role-delete", role }, call),
+    roleDelete: ({ role }, call) => applyChange({ type: "role-delete", role }, call),
     roleGrantPermission: ({ name, perm }, call) =>
-      change({ type: "role-grant", role: name, permission: givenPermission(perm) }, call),
+      applyChange({ type: "role-grant", role: name, permission: parsePermission(perm) }, call),
     roleRevokePermission: ({ role, key, rangeEnd }, call) =>
-      change({ type: "role-revoke", role, permission: { type: "read", key, rangeEnd } }, call),
+      applyChange({ type: "role-revoke", role, permission: { type: "read", key, rangeEnd } }, call),
   });
-  return [...etcdMethods, ...ownMethods];
+  return [...etcdMethods, ...extensionMethods];
 }
 
 /** Verifies a password and issues a token. The error doesn't reveal whether the name or the password was wrong. */
@@ -130,12 +131,12 @@ async function signIn(
   }
 }
 
-function known<Known>(found: Known | undefined, kind: "user" | "role"): Known {
+function requireFound<Known>(found: Known | undefined, kind: "user" | "role"): Known {
   if (found === undefined) throw authError(`${kind}-not-found`);
   return found;
 }
 
-function givenPermission(permission: PermissionMessage | undefined): KeyPermission {
+function parsePermission(permission: PermissionMessage | undefined): KeyPermission {
   if (permission === undefined) throw new RpcError("invalid-argument", "etcdserver: permission not given");
   const type = PERMISSION_TYPES[permission.permType];
   const { from, end } = spanOf(keyInterval(permission.key, permission.rangeEnd));

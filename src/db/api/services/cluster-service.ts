@@ -10,30 +10,33 @@ import { headerOf } from "./headers.ts";
 
 export function clusterService(member: Member): readonly BoundMethod[] {
   // As in etcd, these responses have no revision.
-  const members = () => ({ header: headerOf(member, 0), members: member.cluster.members().map(memberMessage) });
+  const memberListResponse = () => ({
+    header: headerOf(member, 0),
+    members: member.cluster.members().map(memberMessage),
+  });
   return bind(Cluster, {
     async memberAdd({ peerURLs, isLearner }, { principal }) {
       checkUrls(peerURLs);
       const added = await member.cluster.add({ peerUrls: peerURLs, isLearner }, principal);
-      return { ...members(), member: memberMessage(added) };
+      return { ...memberListResponse(), member: memberMessage(added) };
     },
     async memberRemove({ ID }, { principal }) {
       await member.cluster.remove(ID, principal);
-      return members();
+      return memberListResponse();
     },
     async memberUpdate({ ID, peerURLs }, { principal }) {
       checkUrls(peerURLs);
       await member.cluster.update(ID, peerURLs, principal);
-      return members();
+      return memberListResponse();
     },
     async memberList({ linearizable }, call) {
       if (linearizable) await member.linearize();
       requireAuth(member, call, "user or certificate");
-      return members();
+      return memberListResponse();
     },
     async memberPromote({ ID }, { principal }) {
       await member.cluster.promote(ID, principal);
-      return members();
+      return memberListResponse();
     },
   });
 }

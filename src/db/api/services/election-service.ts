@@ -17,24 +17,26 @@ import {
   enqueue,
   ensureLease,
   findOldest,
-  ifCreatedAt,
   prefixOfName,
   type QueuedKey,
-  waitForOlder,
+  txnIfCreatedAt,
+  waitForPredecessors,
   withUnknownCode,
 } from "./wait-queue.ts";
 
 export function electionService(member: Member, host: ApiHost): readonly BoundMethod[] {
   return bind(Election, {
-    async campaign({ name, lease: given, value }, call) {
-      const lease = await withUnknownCode(ensureLease(member, host, given, call));
-      const entry = await withUnknownCode(win(member, { prefix: prefixOfName(name), lease, value }, call));
+    async campaign({ name, lease: requestedLease, value }, call) {
+      const lease = await withUnknownCode(ensureLease(member, host, requestedLease, call));
+      const entry = await withUnknownCode(
+        campaignUntilElected(member, { prefix: prefixOfName(name), lease, value }, call),
+      );
       const leader = { name, key: entry.key, rev: BigInt(entry.createRevision), lease };
       return { header: headerOf(member, entry.revision), leader };
     },
     async proclaim({ leader, value }, call) {
-      const { key, rev, lease: held } = given(leader);
-      const lease = await withUnknownCode(ensureLease(member, host, held, call));
+      const { key, rev, lease: leaderLease } = requireLeaderKey(leader);
+      const lease = await withUnknownCode(ensureLease(member, host, leaderLease, call));
       const { revision } = await withUnknownCode(proclaim(member, { leader: { key, rev, lease }, value }, call));
       return { header: headerOf(member, revision) };
     },
@@ -45,20 +47,20 @@ export function electionService(member: Member, host: ApiHost): readonly BoundMe
     },
     observe: ({ name }, responses, call) => observeElection(member, { prefix: prefixOfName(name), responses, call }),
     async resign({ leader }, call) {
-      const { key, rev } = given(leader);
+      const { key, rev } = requireLeaderKey(leader);
       const { revision } = await dequeue(member, { key, createRevision: Number(rev) }, call);
       return { header: headerOf(member, revision) };
     },
   });
 }
 
-function given(leader: LeaderKey | undefined): LeaderKey {
+function requireLeaderKey(leader: LeaderKey | undefined): LeaderKey {
   if (leader === undefined) throw new RpcError("unknown", '"leader" field must be provided');
   return leader;
 }
 
 /** Resolves when the candidate's key is the oldest. */
-async function win(
+async function campaignUntilElected(
   member: Member,
   { prefix, lease, value }: { readonly prefix: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },
   call: Call,
@@ -73,7 +75,7 @@ async function win(
       throw error;
     }
   }
-  await waitForOlder(member, { prefix, entry, what: "election" }, call);
+  await waitForPredecessors(member, { prefix, entry, what: "election" }, call);
   return entry;
 }
 
@@ -87,7 +89,7 @@ async function proclaim(
 ): Promise<ResultOf<"txn">> {
   const put = { type: "put" as const, request: { key, value, lease } };
   throwIfRefused(checkPut(put.request));
-  const result = await ifCreatedAt(member, { key, revision: Number(rev) }, { success: [put] }, caller);
+  const result = await txnIfCreatedAt(member, { key, revision: Number(rev) }, { success: [put] }, caller);
   if (!result.succeeded) throw new RpcError("unknown", "election: not leader");
   return result;
 }

@@ -7,7 +7,7 @@ import { clientProfileOf } from "../client-profile.ts";
 import { LateError } from "../late-error.ts";
 import type { Member } from "../member.ts";
 import { MemberRemovedError, NO_CONNECTION } from "../rejection.ts";
-import { accepted } from "./refusals.ts";
+import { unwrapResult } from "./refusals.ts";
 
 /** The result of a command of this type. */
 export type ResultOf<Type extends CommandResult["type"], Result = CommandResult> = Result extends {
@@ -26,7 +26,7 @@ export function execute<Type extends CommandResult["type"]>(
 ): Promise<ResultOf<Type>> {
   const { type } = command;
   return submit(member, command, caller).then(
-    (result) => accepted(resultOf<Type>(result, type)),
+    (result) => unwrapResult(checkResult<Type>(result, type)),
     (error) => rethrowFor(caller, error),
   );
 }
@@ -38,7 +38,7 @@ export async function tryExecute<Type extends CommandResult["type"]>(
   caller: Caller,
 ): Promise<ResultOf<Type> | Refused> {
   try {
-    return resultOf<Type>(await submit(member, command, caller), command.type);
+    return checkResult<Type>(await submit(member, command, caller), command.type);
   } catch (error) {
     return rethrowFor(caller, error);
   }
@@ -60,14 +60,15 @@ function submit(member: Member, command: Command, caller: Caller): Promise<Comma
   const by = currentPrincipal(caller, member.auth);
   if (typeof by !== "object") return member.execute(command);
   return member.execute({ ...command, by }).catch((error: unknown) => {
-    const isOld = error instanceof RpcError && error.code === "unauthenticated";
+    const isStalePrincipal = error instanceof RpcError && error.code === "unauthenticated";
     const renewed = currentPrincipal(caller, member.auth);
-    if (isOld && typeof renewed === "object" && renewed.since !== by.since) return submit(member, command, caller);
+    if (isStalePrincipal && typeof renewed === "object" && renewed.since !== by.since)
+      return submit(member, command, caller);
     throw error;
   });
 }
 
-function resultOf<Type extends CommandResult["type"]>(
+function checkResult<Type extends CommandResult["type"]>(
   result: CommandResult | Refused,
   type: Type,
 ): ResultOf<Type> | Refused {

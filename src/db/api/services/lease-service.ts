@@ -4,7 +4,7 @@ import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { MessageWriter, type Steps, viewOf } from "../../../base/index.ts";
 import { Lease, LeaseLeasesResponseSchema, LeaseTimeToLiveResponseSchema } from "../../../protocol/etcd/proto/index.ts";
 import { checkLeaseGrant, isRefused, type Refused, refuse, type StoreReader } from "../../mvcc/index.ts";
-import { authError, refusalOnStream, requireAuth, requirePermission } from "../access/authorization.ts";
+import { authError, authorizeStreamRequest, requireAuth, requirePermission } from "../access/authorization.ts";
 import type { Caller } from "../access/caller.ts";
 import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
@@ -13,17 +13,17 @@ import { type BoundMethod, bind, Encoded } from "../service.ts";
 import { execute, type ResultOf, tryExecute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import { linearizeStore, readStore } from "./read-store.ts";
-import { accepted, refusalError, throwIfRefused } from "./refusals.ts";
+import { refusalError, throwIfRefused, unwrapResult } from "./refusals.ts";
 
 /** A field number in etcdserverpb.LeaseTimeToLiveResponse. */
 const KEYS_FIELD = 5;
 const KEYS_PER_STEP = 1000;
 /** How long after a revocation with `bar` a put may not grant a lease with the same ID. */
-const BAR_MS = 60_000;
+const REGRANT_BLOCK_MS = 60_000;
 
 export function leaseService(member: Member, options: ApiContext): readonly BoundMethod[] {
   const { host, leaseTtlSecondsMin } = options;
-  const callers = { ...options, member };
+  const authOptions = { ...options, member };
   return bind(Lease, {
     async leaseGrant({ TTL, ID }, call) {
       const ttlSeconds = Math.max(Number(TTL), leaseTtlSecondsMin);
@@ -31,13 +31,17 @@ export function leaseService(member: Member, options: ApiContext): readonly Boun
       return { header: headerOf(member, granted.revision), ID: granted.id, TTL: BigInt(granted.ttlSeconds) };
     },
     async leaseRevoke({ ID, bar }, call) {
-      const { revision } = await execute(member, { type: "lease-revoke", id: ID, ...(bar && { barMs: BAR_MS }) }, call);
+      const { revision } = await execute(
+        member,
+        { type: "lease-revoke", id: ID, ...(bar && { barMs: REGRANT_BLOCK_MS }) },
+        call,
+      );
       return { header: headerOf(member, revision) };
     },
     async leaseKeepAlive(requests, responses, call) {
       for await (const { ID } of requests) {
         const refusal = member.auth.isEnabled
-          ? await refusalOnStream(call, [{ mode: "write", lease: ID }], callers)
+          ? await authorizeStreamRequest(call, [{ mode: "write", lease: ID }], authOptions)
           : undefined;
         if (refusal !== undefined) throw authError(refusal);
         // Read the header before the renewal. Otherwise a lease that expires in the meantime would appear to be alive
@@ -61,12 +65,12 @@ export function leaseService(member: Member, options: ApiContext): readonly Boun
         grantedTTL: BigInt(time.grantedSeconds),
       };
       return keys
-        ? host.scheduler.timeSliced(encodeWithKeys(answer, member.watchable.store.iterateLeaseKeys(ID)), call)
+        ? host.scheduler.runTimeSliced(encodeWithKeys(answer, member.watchable.store.iterateLeaseKeys(ID)), call)
         : answer;
     },
     async leaseLeases(_request, call) {
       await linearizeStore(member);
-      return accepted(await readStore(member, host.scheduler, (store) => listLeases(member, store, call), call));
+      return unwrapResult(await readStore(member, host.scheduler, (store) => listLeases(member, store, call), call));
     },
   });
 }
@@ -92,7 +96,7 @@ function* listLeases(member: Member, store: StoreReader, caller: Caller): Steps<
   const encode = (part: MessageInitShape<typeof LeaseLeasesResponseSchema>): Uint8Array =>
     toBinary(LeaseLeasesResponseSchema, create(LeaseLeasesResponseSchema, part));
   const chunks = [encode({ header: headerOf(member) })];
-  const add = (ids: readonly bigint[]): void => {
+  const appendLeases = (ids: readonly bigint[]): void => {
     requirePermission(
       member,
       caller,
@@ -100,14 +104,14 @@ function* listLeases(member: Member, store: StoreReader, caller: Caller): Steps<
     );
     chunks.push(encode({ leases: ids.map((ID) => ({ ID })) }));
   };
-  const part: bigint[] = [];
+  const batch: bigint[] = [];
   for (const id of store.leaseIds()) {
-    if (part.push(id) < KEYS_PER_STEP) continue;
-    add(part.splice(0));
+    if (batch.push(id) < KEYS_PER_STEP) continue;
+    appendLeases(batch.splice(0));
     yield;
     if (store.phase === "replaced") return refuse("store-replaced");
   }
-  add(part);
+  appendLeases(batch);
   return Encoded.whole(chunks);
 }
 
@@ -117,14 +121,14 @@ function* encodeWithKeys(
   keys: Iterable<Uint8Array>,
 ): Steps<Encoded> {
   const chunks: Uint8Array[] = [toBinary(LeaseTimeToLiveResponseSchema, create(LeaseTimeToLiveResponseSchema, answer))];
-  let part: Uint8Array[] = [];
+  let batch: Uint8Array[] = [];
   for (const key of keys) {
-    if (part.push(key) < KEYS_PER_STEP) continue;
-    chunks.push(encodeKeys(part));
-    part = [];
+    if (batch.push(key) < KEYS_PER_STEP) continue;
+    chunks.push(encodeKeys(batch));
+    batch = [];
     yield;
   }
-  return Encoded.whole([...chunks, encodeKeys(part)]);
+  return Encoded.whole([...chunks, encodeKeys(batch)]);
 }
 
 function encodeKeys(keys: readonly Uint8Array[]): Uint8Array {

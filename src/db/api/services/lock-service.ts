@@ -9,7 +9,15 @@ import { type BoundMethod, bind, type Call } from "../service.ts";
 import { execute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import { refusalError } from "./refusals.ts";
-import { dequeue, enqueue, ensureLease, findKey, prefixOfName, waitForOlder, withUnknownCode } from "./wait-queue.ts";
+import {
+  dequeue,
+  enqueue,
+  ensureLease,
+  findKey,
+  prefixOfName,
+  waitForPredecessors,
+  withUnknownCode,
+} from "./wait-queue.ts";
 
 export function lockService(member: Member, host: ApiHost): readonly BoundMethod[] {
   return bind(Lock, {
@@ -30,11 +38,11 @@ export function lockService(member: Member, host: ApiHost): readonly BoundMethod
 async function acquire(
   member: Member,
   host: ApiHost,
-  { name, lease: given }: { readonly name: Uint8Array; readonly lease: bigint },
+  { name, lease: requestedLease }: { readonly name: Uint8Array; readonly lease: bigint },
   call: Call,
 ): Promise<{ readonly key: Uint8Array; readonly revision: number }> {
   const prefix = prefixOfName(name);
-  const lease = await ensureLease(member, host, given, call);
+  const lease = await ensureLease(member, host, requestedLease, call);
   const entry = await enqueue(member, { prefix, lease, value: new Uint8Array(0) }, call);
   const { key, createRevision, valueBefore } = entry;
   try {
@@ -44,6 +52,6 @@ async function acquire(
     if (valueBefore === undefined) await dequeue(member, entry, call);
     throw error;
   }
-  await waitForOlder(member, { prefix, entry, what: "mutex" }, call);
+  await waitForPredecessors(member, { prefix, entry, what: "mutex" }, call);
   return { key, revision: member.watchable.store.revision };
 }

@@ -18,22 +18,22 @@ import { type BoundMethod, bind, type Call } from "../service.ts";
 import { ETCD_VERSION, STORAGE_VERSION } from "../versions.ts";
 import { headerOf } from "./headers.ts";
 import { readStore } from "./read-store.ts";
-import { accepted } from "./refusals.ts";
+import { unwrapResult } from "./refusals.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 
 const { GET, ACTIVATE, DEACTIVATE } = AlarmRequest_AlarmAction;
 
 /** The limit on concurrent snapshot streams. Each buffers whole values and pins old storage engine pages. */
-const SNAPSHOTS_AT_ONCE = 4;
+const CONCURRENT_SNAPSHOTS_MAX = 4;
 
 /** With this header, a follower forwards MoveLeader to the leader. */
-const FORWARD = "keelson-forward";
+const FORWARD_HEADER = "keelson-forward";
 
 export function maintenanceService(member: Member, host: ApiHost): readonly BoundMethod[] {
-  const snapshots = new Semaphore({ permits: SNAPSHOTS_AT_ONCE });
+  const snapshots = new Semaphore({ permits: CONCURRENT_SNAPSHOTS_MAX });
   return bind(Maintenance, {
     async alarm(request, call) {
-      const alarms = await alarm(member, request, call);
+      const alarms = await handleAlarmRequest(member, request, call);
       return { header: headerOf(member), alarms: alarms.map(alarmMessage) };
     },
     status: () => statusMessage(member),
@@ -42,7 +42,7 @@ export function maintenanceService(member: Member, host: ApiHost): readonly Boun
       return {};
     },
     async hash(_request, call) {
-      const deferred = accepted(await readStore(member, host.scheduler, (store) => store.hashing(), call));
+      const deferred = unwrapResult(await readStore(member, host.scheduler, (store) => store.hashing(), call));
       await member.compacted();
       requireAuth(member, call, "root of this member");
       if (deferred.hash === undefined)
@@ -55,7 +55,7 @@ export function maintenanceService(member: Member, host: ApiHost): readonly Boun
     async hashKV({ revision }, call) {
       const hashed = await readStore(member, host.scheduler, (store) => store.hashKv(Number(revision)), call);
       requireAuth(member, call, "root of this member");
-      const { hash, compactRevision, hashRevision } = accepted(hashed);
+      const { hash, compactRevision, hashRevision } = unwrapResult(hashed);
       return {
         header: headerOf(member),
         hash,
@@ -67,7 +67,7 @@ export function maintenanceService(member: Member, host: ApiHost): readonly Boun
       snapshots.runUnlessCancelled(call, () => streamSnapshot(member, host, { responses, call })),
     async moveLeader({ targetID }, call) {
       // etcd's clients look for the leader themselves. The web UI can call only the member that serves it.
-      if (member.leader !== member.memberId && call.metadata(FORWARD) === undefined) {
+      if (member.leader !== member.memberId && call.metadata(FORWARD_HEADER) === undefined) {
         throw new RpcError("failed-precondition", "etcdserver: not leader");
       }
       // The call bypasses the log, and this member may not have applied `auth enable` yet.
@@ -105,12 +105,12 @@ function statusMessage(member: Member) {
 }
 
 /** Lists, activates or deactivates alarms, and returns the affected ones, like etcd's alarm store. */
-async function alarm(
+async function handleAlarmRequest(
   member: Member,
   { action, memberID, alarm: number }: AlarmRequest,
   call: Call,
 ): Promise<readonly Alarm[]> {
-  const type = typeOf(number);
+  const type = alarmTypeOf(number);
   if (action === GET) {
     await member.linearize();
     requireAuth(member, call, "user or certificate");
@@ -120,18 +120,18 @@ async function alarm(
   if ((action !== ACTIVATE && action !== DEACTIVATE) || type === undefined) {
     throw new RpcError("invalid-argument", "etcdserver: invalid alarm request");
   }
-  const meant = { memberId: memberID, type };
+  const targetAlarm = { memberId: memberID, type };
   if (action === ACTIVATE) {
-    await member.alarms.activate(meant, call.principal);
-    return [meant];
+    await member.alarms.activate(targetAlarm, call.principal);
+    return [targetAlarm];
   }
   const wasRaised = member.alarms.list().some((raised) => raised.memberId === memberID && raised.type === type);
-  await member.alarms.deactivate(meant, call.principal);
-  return wasRaised ? [meant] : [];
+  await member.alarms.deactivate(targetAlarm, call.principal);
+  return wasRaised ? [targetAlarm] : [];
 }
 
 /** Converts a protobuf alarm type. Returns undefined for NONE, which matches all types. */
-function typeOf(number: number): AlarmType | undefined {
+function alarmTypeOf(number: number): AlarmType | undefined {
   if (number === AlarmNumber.NONE) return undefined;
   if (number === AlarmNumber.NOSPACE) return "nospace";
   if (number === AlarmNumber.CORRUPT) return "corrupt";

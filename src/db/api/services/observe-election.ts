@@ -2,7 +2,7 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { LeaderResponseSchema } from "../../../protocol/etcd/proto/index.ts";
-import { readOf } from "../../auth/index.ts";
+import { readAccessOf } from "../../auth/index.ts";
 import type { StoredKeyValue, WatcherEvent, WatchStream } from "../../mvcc/index.ts";
 import { requirePermission } from "../access/authorization.ts";
 import type { Member } from "../member.ts";
@@ -10,7 +10,7 @@ import type { Call, Responses } from "../service.ts";
 import { headerOf } from "./headers.ts";
 import { keyValueMessage } from "./kv/kv-messages.ts";
 import { linearizeStore } from "./read-store.ts";
-import { endOf, findKey } from "./wait-queue.ts";
+import { findKey, prefixRangeEnd } from "./wait-queue.ts";
 
 /** Sends the current leader's value, then every later one, until the call is cancelled. */
 export async function observeElection(
@@ -25,9 +25,9 @@ export async function observeElection(
     readonly call: Call;
   },
 ): Promise<void> {
-  const events = new Events(member, call);
+  const events = new ElectionWatcher(member, call);
   const send = async (kv: StoredKeyValue, revision: number): Promise<void> => {
-    requirePermission(member, call, readOf(kv)); // the permission may have been revoked meanwhile
+    requirePermission(member, call, readAccessOf(kv)); // the permission may have been revoked meanwhile
     responses.send({ header: headerOf(member, revision), kv: keyValueMessage(kv) });
     await responses.drain();
   };
@@ -42,7 +42,10 @@ export async function observeElection(
       if (leader === undefined) return;
       await send(leader, leader.modRevision);
     }
-    for await (const { type, kv } of events.of({ key: leader.key, from: Math.max(revision, leader.modRevision) + 1 })) {
+    for await (const { type, kv } of events.watch({
+      key: leader.key,
+      from: Math.max(revision, leader.modRevision) + 1,
+    })) {
       if (type === "delete") break;
       await send(kv, kv.modRevision);
     }
@@ -50,7 +53,7 @@ export async function observeElection(
 }
 
 /** The events of a call that watches one key after another. */
-class Events {
+class ElectionWatcher {
   private readonly member: Member;
   private wake: () => void = () => undefined;
   private stream: WatchStream | undefined;
@@ -73,13 +76,13 @@ class Events {
     readonly prefix: Uint8Array;
     readonly from: number;
   }): Promise<StoredKeyValue | undefined> {
-    const events = this.of({ key: prefix, rangeEnd: endOf(prefix), from });
+    const events = this.watch({ key: prefix, rangeEnd: prefixRangeEnd(prefix), from });
     for await (const { type, kv } of events) if (type === "put") return kv;
     return undefined;
   }
 
   /** The events of a key or a range from a revision on, until the call is cancelled. */
-  async *of({
+  async *watch({
     key,
     rangeEnd,
     from,

@@ -31,11 +31,11 @@ export function readStore<Answer extends object>(
   call: Pick<Call, "onCancel">,
 ): Promise<Answer | Refused> | Answer | Refused {
   if (member.watchable.store.phase === "replaced")
-    return settledStore(member, scheduler).then(() => readStore(member, scheduler, read, call));
-  const answer = scheduler.timeSliced(read(member.watchable.store), call);
+    return waitForSettledStore(member, scheduler).then(() => readStore(member, scheduler, read, call));
+  const answer = scheduler.runTimeSliced(read(member.watchable.store), call);
   if (!(answer instanceof Promise)) return answer;
-  return answer.then((late) =>
-    "refused" in late && late.refused === "store-replaced" ? readStore(member, scheduler, read, call) : late,
+  return answer.then((result) =>
+    "refused" in result && result.refused === "store-replaced" ? readStore(member, scheduler, read, call) : result,
   );
 }
 
@@ -43,7 +43,7 @@ export function readStore<Answer extends object>(
  * Waits until the store is not applying a command, writing a large commit or installing a snapshot. This is required
  * before reading rows directly from the storage engine.
  */
-export async function settledStore({ watchable }: Member, scheduler: Scheduler): Promise<StoreReader> {
+export async function waitForSettledStore({ watchable }: Member, scheduler: Scheduler): Promise<StoreReader> {
   while (watchable.store.phase !== "settled") await scheduler.nextTurn();
   return watchable.store;
 }

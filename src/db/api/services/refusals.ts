@@ -39,7 +39,7 @@ export function throwIfRefused(refused: Refused | undefined): void {
 }
 
 /** Returns the result, or throws RpcError if the request was rejected. */
-export function accepted<Answer extends object>(answer: Answer | Refused): Answer {
+export function unwrapResult<Answer extends object>(answer: Answer | Refused): Answer {
   if ("refused" in answer) throw refusalError(answer);
   return answer;
 }

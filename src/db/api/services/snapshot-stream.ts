@@ -11,7 +11,7 @@ import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import type { Call, Responses } from "../service.ts";
 import { STORAGE_VERSION } from "../versions.ts";
-import { settledStore } from "./read-store.ts";
+import { waitForSettledStore } from "./read-store.ts";
 
 const BLOB_BYTES = 32_768;
 /**
@@ -36,13 +36,13 @@ export async function streamSnapshot(
   call.onCancel(() => {
     cancelled = true;
   });
-  await settledStore(member, scheduler);
+  await waitForSettledStore(member, scheduler);
   requireAuth(member, call, "root of this member");
   const { totalBytes, chunks } = member.maintenance.snapshot();
   const hash = createHash("sha256");
   let remaining = totalBytes;
   let burstBlobs = 0;
-  for (const blob of blobs(explainingAbort(chunks))) {
+  for (const blob of splitIntoBlobs(translateAbortError(chunks))) {
     remaining -= blob.length;
     hash.update(blob);
     responses.send({ remainingBytes: BigInt(remaining), blob, version: STORAGE_VERSION });
@@ -59,7 +59,7 @@ export async function streamSnapshot(
 }
 
 /** Passes the chunks on, and turns a ViewAbortedError into an error for the client. */
-function* explainingAbort(chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
+function* translateAbortError(chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
   try {
     yield* chunks;
   } catch (error) {
@@ -70,7 +70,7 @@ function* explainingAbort(chunks: Iterable<Uint8Array>): Generator<Uint8Array, v
 }
 
 /** The same bytes in blobs of BLOB_BYTES. */
-function* blobs(chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
+function* splitIntoBlobs(chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
   let rest: Uint8Array = new Uint8Array(0);
   for (const chunk of chunks) {
     rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);

@@ -6,7 +6,7 @@
 // these services.
 
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
-import { readOf } from "../../auth/index.ts";
+import { readAccessOf } from "../../auth/index.ts";
 import type { Compare, RequestOp, StoredKeyValue, TxnRequest } from "../../mvcc/index.ts";
 import { requirePermission } from "../access/authorization.ts";
 import type { Caller } from "../access/caller.ts";
@@ -16,26 +16,40 @@ import { type Call, cancelledError } from "../service.ts";
 import { execute, type ResultOf } from "./execute.ts";
 import { grantLease } from "./lease-service.ts";
 import { linearizeStore } from "./read-store.ts";
-import { accepted } from "./refusals.ts";
+import { unwrapResult } from "./refusals.ts";
 
 const SLASH = 0x2f;
 /** The TTL of a lease that a service grants because the client has none. It isn't renewed. */
-const OWN_LEASE_TTL_SECONDS = 60;
-const CODES_DROPPED: readonly RpcCode[] = ["not-found", "invalid-argument", "out-of-range", "resource-exhausted"];
+const IMPLICIT_LEASE_TTL_SECONDS = 60;
+const CODES_MAPPED_TO_UNKNOWN: readonly RpcCode[] = [
+  "not-found",
+  "invalid-argument",
+  "out-of-range",
+  "resource-exhausted",
+];
 
 /** Returns the client's lease ID, or grants a new lease if that ID is 0. */
-export async function ensureLease(member: Member, host: ApiHost, given: bigint, caller: Caller): Promise<bigint> {
-  return given !== 0n
-    ? given
-    : (await grantLease(member, host, { id: 0n, ttlSeconds: OWN_LEASE_TTL_SECONDS }, caller)).id;
+export async function ensureLease(
+  member: Member,
+  host: ApiHost,
+  requestedLease: bigint,
+  caller: Caller,
+): Promise<bigint> {
+  return requestedLease !== 0n
+    ? requestedLease
+    : (await grantLease(member, host, { id: 0n, ttlSeconds: IMPLICIT_LEASE_TTL_SECONDS }, caller)).id;
 }
 
-/** Turns the errors in `CODES_DROPPED` into UNKNOWN with the same text, as etcd's lock and election services do. */
+/**
+ * Turns the errors in `CODES_MAPPED_TO_UNKNOWN` into UNKNOWN with the same text, as etcd's lock and election services
+ * do.
+ */
 export async function withUnknownCode<Answer>(answer: Promise<Answer>): Promise<Answer> {
   try {
     return await answer;
   } catch (error) {
-    if (error instanceof RpcError && CODES_DROPPED.includes(error.code)) throw new RpcError("unknown", error.message);
+    if (error instanceof RpcError && CODES_MAPPED_TO_UNKNOWN.includes(error.code))
+      throw new RpcError("unknown", error.message);
     throw error;
   }
 }
@@ -46,12 +60,12 @@ export function prefixOfName(name: Uint8Array): Uint8Array {
 }
 
 /** `name/<lease in hexadecimal>`. A negative id is formatted as in Go. */
-function ownKey(prefix: Uint8Array, lease: bigint): Uint8Array {
+function queueKeyFor(prefix: Uint8Array, lease: bigint): Uint8Array {
   return Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
 }
 
 /** The end of the range of all keys that begin with `prefix`, which ends in "/". */
-export function endOf(prefix: Uint8Array): Uint8Array {
+export function prefixRangeEnd(prefix: Uint8Array): Uint8Array {
   const end = Uint8Array.from(prefix);
   end[end.length - 1] = SLASH + 1;
   return end;
@@ -69,14 +83,14 @@ export function findKey(
 ): StoredKeyValue | undefined {
   const request = {
     key: prefix,
-    rangeEnd: endOf(prefix),
+    rangeEnd: prefixRangeEnd(prefix),
     sortTarget: "create" as const,
     sortOrder: order === "oldest" ? ("ascend" as const) : ("descend" as const),
     limit: 1,
     maxCreateRevision,
   };
-  requirePermission(member, caller, readOf(request));
-  return accepted(member.watchable.store.range(request)).kvs[0];
+  requirePermission(member, caller, readAccessOf(request));
+  return unwrapResult(member.watchable.store.range(request)).kvs[0];
 }
 
 /** The oldest key under `prefix`, by a linearizable read. */
@@ -90,7 +104,7 @@ export async function findOldest(
 }
 
 /** Executes `success` if the key was created at `revision` (0 if it must not exist), otherwise `failure`. */
-export function ifCreatedAt(
+export function txnIfCreatedAt(
   member: Member,
   { key, revision }: { readonly key: Uint8Array; readonly revision: number },
   { success, failure = [] }: { readonly success: readonly RequestOp[]; readonly failure?: readonly RequestOp[] },
@@ -117,8 +131,8 @@ export async function enqueue(
   { prefix, lease, value }: { readonly prefix: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },
   caller: Caller,
 ): Promise<QueuedKey> {
-  const key = ownKey(prefix, lease);
-  const { succeeded, responses, revision } = await ifCreatedAt(
+  const key = queueKeyFor(prefix, lease);
+  const { succeeded, responses, revision } = await txnIfCreatedAt(
     member,
     { key, revision: 0 },
     {
@@ -128,16 +142,16 @@ export async function enqueue(
     caller,
   );
   const [first] = responses;
-  const before = first?.type === "range" ? first.response.kvs[0] : undefined;
-  if (succeeded || before === undefined) return { key, createRevision: revision, revision, valueBefore: undefined };
-  return { key, createRevision: before.createRevision, revision, valueBefore: before.value };
+  const existing = first?.type === "range" ? first.response.kvs[0] : undefined;
+  if (succeeded || existing === undefined) return { key, createRevision: revision, revision, valueBefore: undefined };
+  return { key, createRevision: existing.createRevision, revision, valueBefore: existing.value };
 }
 
 /**
  * Resolves when no key under `prefix` is older than that of `entry`. Rejects when the call is cancelled, and when the
  * lease has expired: another client may then lead, or hold the lock. In both cases the key is deleted.
  */
-export async function waitForOlder(
+export async function waitForPredecessors(
   member: Member,
   {
     prefix,
@@ -146,14 +160,18 @@ export async function waitForOlder(
   }: { readonly prefix: Uint8Array; readonly entry: QueuedKey; readonly what: "election" | "mutex" },
   call: Call,
 ): Promise<void> {
-  const older = (): StoredKeyValue | undefined =>
+  const findPredecessor = (): StoredKeyValue | undefined =>
     findKey(member, { prefix, order: "youngest", maxCreateRevision: entry.createRevision - 1 }, call);
   try {
-    for (let key = older()?.key; key !== undefined && isHeld(member, entry); key = older()?.key)
+    for (
+      let key = findPredecessor()?.key;
+      key !== undefined && isStillQueued(member, entry);
+      key = findPredecessor()?.key
+    )
       await waitForDeletion(member, [key, entry.key], call);
     await linearizeStore(member); // this member may not have applied the lease's revocation yet
-    requirePermission(member, call, readOf({ key: prefix, rangeEnd: endOf(prefix) }));
-    if (!isHeld(member, entry)) throw new RpcError("unknown", `${what}: session is expired`);
+    requirePermission(member, call, readAccessOf({ key: prefix, rangeEnd: prefixRangeEnd(prefix) }));
+    if (!isStillQueued(member, entry)) throw new RpcError("unknown", `${what}: session is expired`);
   } catch (error) {
     await dequeue(member, entry, call);
     throw error;
@@ -167,11 +185,11 @@ export function dequeue(
   caller: Caller,
 ): Promise<ResultOf<"txn">> {
   const remove = { type: "delete-range" as const, request: { key } };
-  return ifCreatedAt(member, { key, revision: createRevision }, { success: [remove] }, caller);
+  return txnIfCreatedAt(member, { key, revision: createRevision }, { success: [remove] }, caller);
 }
 
-function isHeld(member: Member, { key, createRevision }: QueuedKey): boolean {
-  return accepted(member.watchable.store.range({ key })).kvs[0]?.createRevision === createRevision;
+function isStillQueued(member: Member, { key, createRevision }: QueuedKey): boolean {
+  return unwrapResult(member.watchable.store.range({ key })).kvs[0]?.createRevision === createRevision;
 }
 
 /**

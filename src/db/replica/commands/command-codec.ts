@@ -15,12 +15,12 @@ import {
   type AlarmType,
   ByteReader,
   ByteWriter,
+  copyIfShared,
   type MemberAttributes,
   type MemberId,
   setUint64,
   uint64,
   unreachable,
-  unshared,
   viewOf,
 } from "../../../base/index.ts";
 import type { Entry } from "../../../raft/index.ts";
@@ -103,7 +103,7 @@ export function encodeProposal(id: ProposalId, command: MemberCommand): Uint8Arr
   if (timeMs !== undefined) writer.uint64(timeMs);
   writeCommand(writer, command);
   if (command.by !== undefined) writePrincipal(writer, command.by);
-  return unshared(writer.finish());
+  return copyIfShared(writer.finish());
 }
 
 /** Encodes an origin as it appears in the header of a proposal, for use with `hasOrigin`. */
@@ -177,10 +177,10 @@ export function decodeProposal(bytes: Uint8Array): MemberCommand | undefined {
     // A timed revocation has one more field: the time for which puts may not reuse the lease's id.
     if (type === "lease-revoke") Object.assign(command, { barMs: reader.varint() });
   }
-  // `isWhole` means that all bytes were read without an error. Any remaining bytes must be the principal.
-  if (reader.isWhole) return command;
+  // `isFullyRead` means that all bytes were read without an error. Any remaining bytes must be the principal.
+  if (reader.isFullyRead) return command;
   const by = readPrincipal(reader);
-  return reader.isWhole ? { ...command, by } : undefined;
+  return reader.isFullyRead ? { ...command, by } : undefined;
 }
 
 function typeOfProposal(proposal: Uint8Array): MemberCommand["type"] | undefined {
@@ -267,7 +267,7 @@ function readCommand(reader: ByteReader, type: MemberCommand["type"]): MemberCom
       const request = readTxn(reader);
       // Cluster version 1 writes neither `visitsMax` nor a principal, so its commands end here. Later versions always
       // write `visitsMax`, so a principal cannot be mistaken for it.
-      return reader.isWhole ? { type, request } : { type, request, visitsMax: reader.varint() };
+      return reader.isFullyRead ? { type, request } : { type, request, visitsMax: reader.varint() };
     }
     case "compact":
       return { type, revision: reader.float64() };

@@ -1,7 +1,7 @@
 // The commands in the log: those of the datastore, and those that change the cluster state.
 
 import type { Alarm, ClusterMember, MemberAttributes, MemberId } from "../../../base/index.ts";
-import type { Attributed, AuthCommand, AuthRefusal, AuthResult } from "../../auth/index.ts";
+import type { AuthCommand, AuthRefusal, AuthResult, WithPrincipal } from "../../auth/index.ts";
 import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
 
 /**
@@ -36,7 +36,7 @@ export type ClusterCommand =
   | { readonly type: "alarm"; readonly action: "activate" | "deactivate"; readonly alarm: Alarm };
 
 /** Everything that can be proposed. */
-export type MemberCommand = (Command | ClusterCommand | AuthCommand) & Attributed;
+export type MemberCommand = (Command | ClusterCommand | AuthCommand) & WithPrincipal;
 
 export type AlarmCommand = Extract<MemberCommand, { readonly type: "alarm" }>;
 

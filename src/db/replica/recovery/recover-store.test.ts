@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AssertionError, finish } from "../../../base/index.ts";
+import { AssertionError, runAllSteps } from "../../../base/index.ts";
 import { type Engine, MemoryEngine, Store } from "../../mvcc/index.ts";
 import type { ReplicaStorage } from "../options.ts";
 import { recoveringStore } from "./recover-store.ts";
@@ -20,7 +20,7 @@ function intactEngine(): MemoryEngine {
 function recover(engine: Engine): void {
   const engines = { list: () => [], open: () => engine, remove: () => undefined };
   const recovered = { entries: [] } as unknown as ReplicaStorage["recovered"];
-  finish(recoveringStore({ recovered, engines, firstMembers: [] }));
+  runAllSteps(recoveringStore({ recovered, engines, firstMembers: [] }));
 }
 
 for (const cause of [

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { finish } from "../../../base/index.ts";
+import { runAllSteps } from "../../../base/index.ts";
 import { membershipOf } from "../../../raft/index.ts";
 import { MemoryEngine, Store } from "../../mvcc/index.ts";
 import { ReplicaOutbox } from "../effects.ts";
@@ -95,7 +95,7 @@ test("SnapshotReceiver withholds acknowledgements while the disk is behind, and 
     ["durable"],
   );
   receiver.reserve("store-2");
-  assert.equal(finish(receiver.take("store-2", () => assert.fail("it fits"))).liveKeys, KEYS);
+  assert.equal(runAllSteps(receiver.take("store-2", () => assert.fail("it fits"))).liveKeys, KEYS);
 });
 
 test("a follower keeps its own store if that is newer than the leader's snapshot", () => {
@@ -164,7 +164,7 @@ test("a snapshot that Raft has accepted is kept while the leader sends another",
     load(receiver);
     receiver.reserve(name);
   }
-  for (const name of names) assert.equal(finish(receiver.take(name, () => assert.fail("it fits"))).liveKeys, KEYS);
+  for (const name of names) assert.equal(runAllSteps(receiver.take(name, () => assert.fail("it fits"))).liveKeys, KEYS);
 });
 
 test("a received snapshot is not used if it is older than an accepted snapshot or the member's own store", () => {
@@ -183,7 +183,7 @@ test("a received snapshot is not used if it is older than an accepted snapshot o
   engine.flush();
   load(receiver);
   assert.equal(isUsed(), false);
-  finish(receiver.take("store-2", () => assert.fail("it fits")));
+  runAllSteps(receiver.take("store-2", () => assert.fail("it fits")));
   assert.equal(isUsed(), true, "no newer store exists");
   own.appliedIndex = KEYS + 10;
   assert.equal(isUsed(), false);

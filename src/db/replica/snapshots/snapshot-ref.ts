@@ -28,7 +28,7 @@ export function decodeSnapshotRef(bytes: Uint8Array): SnapshotRef | undefined {
   const version = reader.uint8();
   const appliedIndex = reader.uint64();
   const engine = reader.text();
-  return reader.isWhole && version === FORMAT_VERSION && NAME.test(engine) ? { engine, appliedIndex } : undefined;
+  return reader.isFullyRead && version === FORMAT_VERSION && NAME.test(engine) ? { engine, appliedIndex } : undefined;
 }
 
 /** Returns an engine name whose number is higher than that of FIRST_ENGINE and of all `names`. */

@@ -9,7 +9,7 @@ export interface SelectedEvent {
   /** The run's state after the event. The next event mutates it, so don't keep it. */
   readonly state: RunState;
   /** For a client-return event, the operation that it completes. */
-  readonly begun: ReturnType<RunState["openOperation"]>;
+  readonly invocation: ReturnType<RunState["openOperation"]>;
 }
 
 /** Converts a trace to another format, event by event. */

@@ -6,10 +6,10 @@ import { type Exporter, ExportLimitError, type SelectedEvent } from "./exporter.
 export class MermaidExporter implements Exporter {
   readonly #messagesMax: number;
   /** The replicas, from left to right. */
-  #named: readonly string[] = [];
+  #replicas: readonly string[] = [];
   /** Participants get aliases, because an id may be a Mermaid keyword. */
   readonly #aliases = new Map<string, string>();
-  readonly #drawn = new Set<string>();
+  readonly #participants = new Set<string>();
   #body = "";
   #messages = 0;
 
@@ -21,7 +21,7 @@ export class MermaidExporter implements Exporter {
   add(selected: SelectedEvent): string {
     const { event } = selected;
     if (event.type === "run") {
-      this.#named = event.replicas;
+      this.#replicas = event.replicas;
       for (const [index, id] of [...event.replicas, ...event.clients].entries()) this.#aliases.set(id, `p${index}`);
     } else {
       this.#body += this.#lineOf(selected);
@@ -31,12 +31,12 @@ export class MermaidExporter implements Exporter {
 
   end(): string {
     const participants = [...this.#aliases]
-      .filter(([id]) => this.#drawn.has(id))
+      .filter(([id]) => this.#participants.has(id))
       .map(([id, alias]) => `  participant ${alias} as ${mermaidText(id)}\n`);
     return `sequenceDiagram\n${participants.join("")}${this.#body}`;
   }
 
-  #lineOf({ event, begun }: SelectedEvent): string {
+  #lineOf({ event, invocation }: SelectedEvent): string {
     switch (event.type) {
       case "deliver":
         return this.#arrow(event, "->>");
@@ -59,7 +59,7 @@ export class MermaidExporter implements Exporter {
       case "client-invoke":
         return this.#note(event.client, invokeText(event));
       case "client-return":
-        return this.#note(event.client, returnText(event, begun));
+        return this.#note(event.client, returnText(event, invocation));
       case "annotation":
         return event.replica === undefined ? this.#noteOverAll(event.text) : this.#note(event.replica, event.text);
       default:
@@ -83,13 +83,13 @@ export class MermaidExporter implements Exporter {
   }
 
   #noteOverAll(text: string): string {
-    const ends = new Set([this.#named[0], this.#named.at(-1)].map((id) => this.#alias(id ?? "run")));
+    const ends = new Set([this.#replicas[0], this.#replicas.at(-1)].map((id) => this.#alias(id ?? "run")));
     return `  Note over ${[...ends].join(",")}: ${mermaidText(text)}\n`;
   }
 
   /** A node that the run event doesn't list becomes a participant when it first appears. */
   #alias(id: string): string {
-    this.#drawn.add(id);
+    this.#participants.add(id);
     const known = this.#aliases.get(id);
     if (known !== undefined) return known;
     const alias = `p${this.#aliases.size}`;

@@ -33,7 +33,7 @@ export class PerfettoExporter implements Exporter {
   readonly #sentAt = new RecentMessages<number>();
   readonly #lanes = new Map<string, Lane[]>();
   readonly #operations = new Map<number, { readonly lane: Lane; readonly name: string; readonly since: number }>();
-  #lanesMade = 0;
+  #laneCount = 0;
   #isFirst = true;
   #at = 0;
 
@@ -41,28 +41,28 @@ export class PerfettoExporter implements Exporter {
     const { event, state } = selected;
     this.#at = micros(event.at);
     if (event.type === "run") return this.#begin(event);
-    return this.#lines([...this.#linesOf(selected), ...this.#roleLines(event, state)]);
+    return this.#serialize([...this.#linesOf(selected), ...this.#roleLines(event, state)]);
   }
 
   end(): string {
     const roles = [...this.#roles].map(([replica, slice]) => this.#roleSlice(replica, slice));
     const open = [...this.#operations.keys()].flatMap((operation) => this.#endOperation(operation, "open"));
-    return `${this.#lines([...roles, ...open])}\n]}\n`;
+    return `${this.#serialize([...roles, ...open])}\n]}\n`;
   }
 
   #begin({ replicas, clients, name, seed, producer }: Extract<TraceEvent, { type: "run" }>): string {
     for (const id of clients) this.#clients.add(id);
-    const processes = replicas.flatMap((id) => this.#introduce(id));
+    const processes = replicas.flatMap((id) => this.#declareProcess(id));
     if (clients.length > 0) processes.push(metadata("process_name", { pid: this.#clientsPid }, "clients"));
     const other = JSON.stringify({ name, seed, producer });
-    return `{"displayTimeUnit":"ms","otherData":${other},"traceEvents":[${this.#lines(processes)}`;
+    return `{"displayTimeUnit":"ms","otherData":${other},"traceEvents":[${this.#serialize(processes)}`;
   }
 
   get #clientsPid(): number {
     return 1_000_000;
   }
 
-  #introduce(id: string): TraceLine[] {
+  #declareProcess(id: string): TraceLine[] {
     const pid = this.#pids.size + 1;
     this.#pids.set(id, pid);
     const tracks = Object.entries(TRACKS).map(([track, tid]) => metadata("thread_name", { pid, tid }, track));
@@ -70,7 +70,7 @@ export class PerfettoExporter implements Exporter {
     return [metadata("process_name", { pid }, id), order, ...tracks];
   }
 
-  #linesOf({ event, begun }: SelectedEvent): readonly TraceLine[] {
+  #linesOf({ event, invocation }: SelectedEvent): readonly TraceLine[] {
     switch (event.type) {
       case "send":
         return this.#message(event, event.from, `${event.message} →${event.to}`);
@@ -81,7 +81,7 @@ export class PerfettoExporter implements Exporter {
       case "client-invoke":
         return this.#beginOperation(event);
       case "client-return":
-        return begun === undefined ? [] : this.#endOperation(event.operation, event.outcome);
+        return invocation === undefined ? [] : this.#endOperation(event.operation, event.outcome);
       case "state":
         return [...this.#instant(event.replica, stateText(event)), ...this.#counters(event)];
       case "timer":
@@ -93,10 +93,12 @@ export class PerfettoExporter implements Exporter {
       case "violation":
       case "probe":
       case "verdict":
-        return [this.#global(runWideText(event))];
+        return [this.#globalInstant(runWideText(event))];
       case "annotation":
       case "replica-output":
-        return event.replica === undefined ? [this.#global(event.text)] : this.#instant(event.replica, event.text);
+        return event.replica === undefined
+          ? [this.#globalInstant(event.text)]
+          : this.#instant(event.replica, event.text);
       case "run":
         return [];
       default:
@@ -105,17 +107,17 @@ export class PerfettoExporter implements Exporter {
   }
 
   /** A short slice for a message's sending or arrival, with that end of its arrow inside. */
-  #message(event: SendEvent | Extract<TraceEvent, { type: "deliver" }>, at: string, name: string): TraceLine[] {
-    const pid = this.#pids.get(at);
+  #message(event: SendEvent | Extract<TraceEvent, { type: "deliver" }>, node: string, name: string): TraceLine[] {
+    const pid = this.#pids.get(node);
     if (pid === undefined) return [];
     // Slices on a crowded track are delayed by a few µs. That must not put an arrival before its sending.
     const ts = Math.max(this.#at, this.#messagesUntil.get(pid) ?? 0, this.#sentAt.get(event.id) ?? 0);
     this.#messagesUntil.set(pid, ts + MESSAGE_US);
     if (event.type === "send") this.#sentAt.set(event.id, ts);
-    const place = { pid, tid: TRACKS.messages, ts, cat: "message" };
+    const position = { pid, tid: TRACKS.messages, ts, cat: "message" };
     const summary = event.type === "send" && event.summary !== undefined ? { summary: event.summary } : {};
-    const slice = { ph: "X", name, dur: MESSAGE_US, ...place, args: { id: event.id, ...summary } };
-    const arrow = { name: event.message, id: event.id, ...place };
+    const slice = { ph: "X", name, dur: MESSAGE_US, ...position, args: { id: event.id, ...summary } };
+    const arrow = { name: event.message, id: event.id, ...position };
     return [slice, event.type === "send" ? { ph: "s", ...arrow } : { ph: "f", bp: "e", ...arrow }];
   }
 
@@ -124,7 +126,7 @@ export class PerfettoExporter implements Exporter {
     return pid === undefined ? [] : [{ ph: "i", s: "t", name, pid, tid: TRACKS.events, ts: this.#at }];
   }
 
-  #global(name: string): TraceLine {
+  #globalInstant(name: string): TraceLine {
     return { ph: "i", s: "g", name, pid: this.#pids.values().next().value ?? 1, tid: TRACKS.events, ts: this.#at };
   }
 
@@ -159,7 +161,7 @@ export class PerfettoExporter implements Exporter {
     const lanes = this.#lanes.get(client) ?? [];
     this.#lanes.set(client, lanes);
     const free = lanes.find((lane) => !lane.isBusy);
-    const lane = free ?? { tid: ++this.#lanesMade, isBusy: true };
+    const lane = free ?? { tid: ++this.#laneCount, isBusy: true };
     lane.isBusy = true;
     this.#operations.set(operation, { lane, name: operationText(event), since: this.#at });
     if (free !== undefined) return [];
@@ -168,21 +170,21 @@ export class PerfettoExporter implements Exporter {
   }
 
   #endOperation(operation: number, outcome: string): TraceLine[] {
-    const begun = this.#operations.get(operation);
-    if (begun === undefined) return [];
+    const pending = this.#operations.get(operation);
+    if (pending === undefined) return [];
     this.#operations.delete(operation);
-    const { lane, name, since } = begun;
+    const { lane, name, since } = pending;
     lane.isBusy = false;
-    const place = { pid: this.#clientsPid, tid: lane.tid, ts: since, dur: this.#at - since };
-    return [{ ph: "X", cat: "operation", name, ...place, args: { operation, outcome } }];
+    const position = { pid: this.#clientsPid, tid: lane.tid, ts: since, dur: this.#at - since };
+    return [{ ph: "X", cat: "operation", name, ...position, args: { operation, outcome } }];
   }
 
-  #lines(lines: readonly TraceLine[]): string {
+  #serialize(lines: readonly TraceLine[]): string {
     return lines
       .map((line) => {
-        const before = this.#isFirst ? "\n" : ",\n";
+        const separator = this.#isFirst ? "\n" : ",\n";
         this.#isFirst = false;
-        return before + JSON.stringify(line);
+        return separator + JSON.stringify(line);
       })
       .join("");
   }
@@ -194,8 +196,8 @@ interface Lane {
   isBusy: boolean;
 }
 
-function metadata(kind: string, place: { readonly pid: number; readonly tid?: number }, name: string): TraceLine {
-  return { ph: "M", name: kind, ...place, args: { name } };
+function metadata(kind: string, track: { readonly pid: number; readonly tid?: number }, name: string): TraceLine {
+  return { ph: "M", name: kind, ...track, args: { name } };
 }
 
 /** Converts to whole microseconds, the time unit of the format. */

@@ -1,7 +1,7 @@
 // A map from the ids of recent messages to values, in bounded memory. It holds more messages than are ever in flight at
 // once.
 
-const GENERATION = 50_000;
+const GENERATION_SIZE = 50_000;
 
 /** The latest 50,000 values are always present; earlier ones may be. */
 export class RecentMessages<Value> {
@@ -10,7 +10,7 @@ export class RecentMessages<Value> {
   #earlier: ReadonlyMap<number, Value> = new Map();
 
   set(id: number, value: Value): void {
-    if (this.#recent.size >= GENERATION) {
+    if (this.#recent.size >= GENERATION_SIZE) {
       this.#earlier = this.#recent;
       this.#recent = new Map();
     }

@@ -22,7 +22,7 @@ export class ShivizExporter implements Exporter {
     this.#eventsMax = eventsMax;
   }
 
-  add({ event, begun }: SelectedEvent): string {
+  add({ event, invocation }: SelectedEvent): string {
     if (event.type === "run") {
       // Ids that are already valid names are reserved first, so that they stay unchanged.
       for (const id of [...event.replicas, ...event.clients]) if (toHostName(id) === id) this.#names.set(id, id);
@@ -31,8 +31,8 @@ export class ShivizExporter implements Exporter {
     }
     const host = hostOf(event);
     if (host === undefined) return "";
-    const heard = event.type === "deliver" ? this.#sent.get(event.id) : undefined;
-    const clock = this.#advance(host, heard);
+    const senderClock = event.type === "deliver" ? this.#sent.get(event.id) : undefined;
+    const clock = this.#advance(host, senderClock);
     if (event.type === "send") this.#sent.set(event.id, clock);
     this.#events += 1;
     if (this.#events > this.#eventsMax) {
@@ -41,8 +41,8 @@ export class ShivizExporter implements Exporter {
           "filter with --from and --to, --node, --type or --term, or raise --max",
       );
     }
-    const text = textOf(event, begun).replaceAll(/\s+/g, " ");
-    return `${(event.at / 1000).toFixed(6)} ${text}\n${this.#named(host)} ${JSON.stringify(clock)}\n`;
+    const text = textOf(event, invocation).replaceAll(/\s+/g, " ");
+    return `${(event.at / 1000).toFixed(6)} ${text}\n${this.#uniqueName(host)} ${JSON.stringify(clock)}\n`;
   }
 
   end(): string {
@@ -50,7 +50,7 @@ export class ShivizExporter implements Exporter {
   }
 
   /** A unique name for the host: a trace may have both "node 1" and "node_1". */
-  #named(host: string): string {
+  #uniqueName(host: string): string {
     const known = this.#names.get(host);
     if (known !== undefined) return known;
     const taken = new Set(this.#names.values());
@@ -60,12 +60,13 @@ export class ShivizExporter implements Exporter {
     return name;
   }
 
-  /** Advances the host's vector clock, after merging the clock `heard` of a received message. */
-  #advance(host: string, heard: Clock = {}): Clock {
+  /** Advances the host's vector clock, after merging the clock `senderClock` of a received message. */
+  #advance(host: string, senderClock: Clock = {}): Clock {
     const counts = new Map(Object.entries(this.#clocks.get(host) ?? {}));
-    const own = this.#named(host);
+    const own = this.#uniqueName(host);
     const before = counts.get(own) ?? 0;
-    for (const [other, count] of Object.entries(heard)) counts.set(other, Math.max(count, counts.get(other) ?? 0));
+    for (const [other, count] of Object.entries(senderClock))
+      counts.set(other, Math.max(count, counts.get(other) ?? 0));
     const clock = Object.fromEntries(counts.set(own, before + 1));
     this.#clocks.set(host, clock);
     return clock;
@@ -95,7 +96,7 @@ function hostOf(event: TraceEvent): string | undefined {
   }
 }
 
-function textOf(event: TraceEvent, begun: SelectedEvent["begun"]): string {
+function textOf(event: TraceEvent, invocation: SelectedEvent["invocation"]): string {
   switch (event.type) {
     case "send":
       return `send ${event.message} to ${event.to}${event.summary === undefined ? "" : `: ${event.summary}`}`;
@@ -110,7 +111,7 @@ function textOf(event: TraceEvent, begun: SelectedEvent["begun"]): string {
     case "client-invoke":
       return invokeText(event);
     case "client-return":
-      return returnText(event, begun);
+      return returnText(event, invocation);
     case "annotation":
     case "replica-output":
       return event.text;

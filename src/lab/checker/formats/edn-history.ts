@@ -5,8 +5,8 @@ import type { CellValue } from "../models/cell-value.ts";
 import { EdnReader, type EdnValue } from "./edn.ts";
 import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { EventType, HistoryEvent } from "./history-event.ts";
-import { eventFields, needsOf } from "./needed-fields.ts";
-import { type SkippedInput, skipExtraValues, skipHelper } from "./skipped.ts";
+import { eventFields, requiredParts } from "./needed-fields.ts";
+import { type SkippedInput, skipExtraValues, skipHelperProcess } from "./skipped.ts";
 import { isStepList } from "./steps.ts";
 import { type Time, timeOf } from "./times.ts";
 
@@ -31,25 +31,25 @@ export function ednFieldName(name: string): string {
 }
 
 /** The line of the value that is being read. */
-interface Place {
+interface ParseContext {
   readonly line: number;
   readonly skipped: SkippedInput;
 }
 
-function* eventsOf(value: EdnValue, { line, skipped }: Place): Generator<HistoryEvent> {
+function* eventsOf(value: EdnValue, { line, skipped }: ParseContext): Generator<HistoryEvent> {
   if (value.kind !== "map" && value.kind !== "vector" && value.kind !== "list") {
     throw new HistoryFormatError(line, `expected an operation map, found ${excerpt(describeEdn(value))}`);
   }
-  const place = { line: value.line, skipped };
-  const fields = value.kind === "map" ? fieldsOf(value) : rowOf(value.items, place);
+  const context = { line: value.line, skipped };
+  const fields = value.kind === "map" ? fieldsOf(value) : parseEventVector(value.items, context);
   const history = fields?.has("type") === false ? fields.get("history") : undefined;
   if (history !== undefined) {
-    yield* eventsOf(history, place);
+    yield* eventsOf(history, context);
   } else if (fields !== undefined) {
-    const event = eventOf(fields, place);
+    const event = eventOf(fields, context);
     if (event !== undefined) yield event;
   } else if (value.kind !== "map") {
-    for (const item of value.items) yield* eventsOf(item, place);
+    for (const item of value.items) yield* eventsOf(item, context);
   }
 }
 
@@ -60,23 +60,23 @@ type Fields = ReadonlyMap<string, EdnValue>;
  * `:error/type` stays separate if `:type` exists too. A key that is not a keyword is named by its quoted text.
  */
 function fieldsOf({ entries, line }: EdnValue & { readonly kind: "map" }): Fields {
-  const written = new Map<string, EdnValue>();
+  const fields = new Map<string, EdnValue>();
   for (const [key, value] of entries) {
     const name = key.kind === "keyword" ? key.name.slice(1) : excerpt(describeEdn(key));
-    const earlier = written.get(name);
+    const earlier = fields.get(name);
     if (earlier !== undefined && JSON.stringify(cellValueOfEdn(earlier)) !== JSON.stringify(cellValueOfEdn(value))) {
       throw HistoryFormatError.repeatedField(line, ednFieldName(name));
     }
-    written.set(name, value);
+    fields.set(name, value);
   }
-  for (const [name, value] of written) {
+  for (const [name, value] of fields) {
     if (!name.includes("/") || name.startsWith('"')) continue;
     const plain = withoutNamespace(`:${name}`);
-    if (written.has(plain)) continue;
-    written.delete(name);
-    written.set(plain, value);
+    if (fields.has(plain)) continue;
+    fields.delete(name);
+    fields.set(plain, value);
   }
-  return written;
+  return fields;
 }
 
 function withoutNamespace(keyword: string): string {
@@ -84,16 +84,18 @@ function withoutNamespace(keyword: string): string {
 }
 
 /** Parses the old event format [process type f value]. An optional fifth item is the reason for a failure. */
-function rowOf(items: readonly EdnValue[], { line, skipped }: Place): Fields | undefined {
+function parseEventVector(items: readonly EdnValue[], { line, skipped }: ParseContext): Fields | undefined {
   const [process, type, f, value, reason] = items;
   if (type?.kind !== "keyword" || !TYPES.has(type.name) || process === undefined || f === undefined) return undefined;
   if (reason !== undefined && (type.name === ":invoke" || type.name === ":ok")) skipExtraValues(skipped, line);
-  const said = type.name === ":fail" ? (reason ?? value) : value;
-  return new Map(Object.entries({ process, type, f, ...(said === undefined ? {} : { value: said }) }));
+  const valueOrReason = type.name === ":fail" ? (reason ?? value) : value;
+  return new Map(
+    Object.entries({ process, type, f, ...(valueOrReason === undefined ? {} : { value: valueOrReason }) }),
+  );
 }
 
-function eventOf(fields: Fields, place: Place): HistoryEvent | undefined {
-  const { line, skipped } = place;
+function eventOf(fields: Fields, context: ParseContext): HistoryEvent | undefined {
+  const { line, skipped } = context;
   const process = fields.get("process");
   const type = eventType(fields.get("type"));
   const hasNoProcess = process === undefined || process.kind === "nil";
@@ -101,16 +103,16 @@ function eventOf(fields: Fields, place: Place): HistoryEvent | undefined {
   // process is only an annotation.
   if (hasNoProcess && type === "info") return undefined;
   if (process !== undefined && (process.kind === "keyword" || describeEdn(process) === "nemesis")) {
-    if (type === "invoke") skipHelper(skipped, { process: describeEdn(process), line });
+    if (type === "invoke") skipHelperProcess(skipped, { process: describeEdn(process), line });
     return undefined;
   }
   const value = cellValueOfEdn(fields.get("value"));
   const name = nameOf(fields.get("f"), value);
-  skipped.fields.add({ line, names: [...fields.keys()], ...eventFields(type, needsOf(name, value)) });
+  skipped.fields.add({ line, names: [...fields.keys()], ...eventFields(type, requiredParts(name, value)) });
   if (hasNoProcess) throw new HistoryFormatError(line, "an operation has no :process");
   if (type === undefined) throw wrongType(fields.get("type"), line);
   if (name === undefined) throw new HistoryFormatError(line, "an operation has no :f");
-  const [time, index, revision] = ["time", "index", "revision"].map((field) => numberIn(fields, field, place));
+  const [time, index, revision] = ["time", "index", "revision"].map((field) => numberField(fields, field, context));
   return {
     process: describeEdn(process),
     type,
@@ -124,7 +126,7 @@ function eventOf(fields: Fields, place: Place): HistoryEvent | undefined {
   };
 }
 
-function numberIn(fields: Fields, name: string, { line, skipped }: Place): Time | undefined {
+function numberField(fields: Fields, name: string, { line, skipped }: ParseContext): Time | undefined {
   const value = cellValueOfEdn(fields.get(name)) ?? undefined;
   const number = timeOf(value);
   if (value !== undefined && number === undefined) {
@@ -134,8 +136,8 @@ function numberIn(fields: Fields, name: string, { line, skipped }: Place): Time 
 }
 
 function eventType(value: EdnValue | undefined): EventType | undefined {
-  const written = value === undefined ? "" : describeEdn(value);
-  return TYPES.get(written.startsWith(":") ? `:${withoutNamespace(written)}` : `:${written}`);
+  const text = value === undefined ? "" : describeEdn(value);
+  return TYPES.get(text.startsWith(":") ? `:${withoutNamespace(text)}` : `:${text}`);
 }
 
 function wrongType(value: EdnValue | undefined, line: number): HistoryFormatError {
@@ -170,7 +172,7 @@ export function cellValueOfEdn(value: EdnValue | undefined): CellValue {
     case "set":
       return sorted(value.items.map(cellValueOfEdn));
     case "map":
-      return sorted(value.entries.map(([key, held]) => [cellValueOfEdn(key), cellValueOfEdn(held)]));
+      return sorted(value.entries.map(([key, item]) => [cellValueOfEdn(key), cellValueOfEdn(item)]));
   }
 }
 

@@ -20,13 +20,13 @@ export type EdnValue =
 const DEPTH_MAX = 200;
 
 /** The size limit of the token cache. Names and small numbers recur often, but timestamps are unique. */
-const KNOWN_MAX = 10_000;
+const TOKEN_CACHE_MAX = 10_000;
 
 /** Character classes for the ASCII lookup table below: whitespace, and other delimiters that end a token. */
-const [SEPARATES, ENDS] = [1, 2];
-const MEANING = Uint8Array.from({ length: 128 }, (_, code) => {
+const [WHITESPACE, DELIMITER] = [1, 2];
+const CHAR_CLASSES = Uint8Array.from({ length: 128 }, (_, code) => {
   const char = String.fromCharCode(code);
-  return /[\s,]/.test(char) ? SEPARATES : /["()[\]{};]/.test(char) ? ENDS : 0;
+  return /[\s,]/.test(char) ? WHITESPACE : /["()[\]{};]/.test(char) ? DELIMITER : 0;
 });
 const CLOSING: Readonly<Record<string, string>> = { "[": "]", "(": ")", "{": "}" };
 const INTEGER = /^[+-]?\d+N?$/;
@@ -39,7 +39,7 @@ export class EdnReader {
   #at = 0;
   #line: number;
   #depth = 0;
-  readonly #known = new Map<string, EdnValue>();
+  readonly #tokenCache = new Map<string, EdnValue>();
 
   /** `firstLine` is the number of the text's first line in its file. */
   constructor(text: string, { firstLine = 1 }: { readonly firstLine?: number } = {}) {
@@ -60,15 +60,15 @@ export class EdnReader {
       const char = this.#text[this.#at] ?? "";
       if (char === ";") this.#skipLine();
       else if (char === "#" && this.#text[this.#at + 1] === "_") this.#discard();
-      else if (this.#meaning() === SEPARATES) this.#advance(char);
+      else if (this.#charClass() === WHITESPACE) this.#advance(char);
       else return true;
     }
     return false;
   }
 
-  #meaning(): number {
+  #charClass(): number {
     const code = this.#text.charCodeAt(this.#at);
-    return MEANING[code] ?? Number(/\s/.test(String.fromCharCode(code)));
+    return CHAR_CLASSES[code] ?? Number(/\s/.test(String.fromCharCode(code)));
   }
 
   #advance(char: string): void {
@@ -83,10 +83,10 @@ export class EdnReader {
 
   #discard(): void {
     this.#at += 2;
-    this.#required("the value after #_");
+    this.#expectValue("the value after #_");
   }
 
-  #required(what: string): EdnValue {
+  #expectValue(what: string): EdnValue {
     if (!this.#skip()) throw this.#error(`the text ends before ${what}`);
     return this.#value();
   }
@@ -113,14 +113,14 @@ export class EdnReader {
         return this.#dispatch();
       case "^": {
         this.#at += 1;
-        this.#required("metadata");
-        return this.#required("the value after the metadata");
+        this.#expectValue("metadata");
+        return this.#expectValue("the value after the metadata");
       }
       case "'":
       case "`":
       case "@":
         this.#at += 1;
-        return this.#required("the quoted value");
+        return this.#expectValue("the quoted value");
       case "\\":
         return this.#character();
       case "]":
@@ -128,7 +128,7 @@ export class EdnReader {
       case "}":
         throw this.#error(`${excerpt(char)} has no matching opening bracket`);
       default:
-        return this.#plain(this.#token());
+        return this.#cachedTokenValue(this.#token());
     }
   }
 
@@ -210,33 +210,33 @@ export class EdnReader {
     }
     if (char === "'") {
       this.#at += 1;
-      return this.#required("the quoted value");
+      return this.#expectValue("the quoted value");
     }
     const tag = this.#token();
-    return this.#required(`the value of the tag ${excerpt(`#${tag}`)}`);
+    return this.#expectValue(`the value of the tag ${excerpt(`#${tag}`)}`);
   }
 
   #character(): EdnValue {
     // The character may itself be a delimiter: \( or \space.
     const begin = this.#at;
     this.#at += 2;
-    while (this.#at < this.#text.length && this.#meaning() === 0) this.#at += 1;
+    while (this.#at < this.#text.length && this.#charClass() === 0) this.#at += 1;
     return { kind: "token", text: this.#text.slice(begin, this.#at) };
   }
 
   #token(): string {
     const begin = this.#at;
-    while (this.#at < this.#text.length && this.#meaning() === 0) this.#at += 1;
+    while (this.#at < this.#text.length && this.#charClass() === 0) this.#at += 1;
     if (this.#at === begin) throw this.#error(`${excerpt(this.#text[begin] ?? "")} cannot start a value`);
     return this.#text.slice(begin, this.#at);
   }
 
   /** Returns the value of a token, from the cache if possible. */
-  #plain(token: string): EdnValue {
-    const known = this.#known.get(token);
+  #cachedTokenValue(token: string): EdnValue {
+    const known = this.#tokenCache.get(token);
     if (known !== undefined) return known;
     const value = tokenValue(token);
-    if (this.#known.size < KNOWN_MAX) this.#known.set(token, value);
+    if (this.#tokenCache.size < TOKEN_CACHE_MAX) this.#tokenCache.set(token, value);
     return value;
   }
 

@@ -9,19 +9,19 @@ import { cellValueOfEdn } from "./edn-history.ts";
 import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { EventType, HistoryEvent } from "./history-event.ts";
 import { linesOf } from "./lines.ts";
-import { type SkippedInput, skipExtraValues, skipHelper } from "./skipped.ts";
+import { type SkippedInput, skipExtraValues, skipHelperProcess } from "./skipped.ts";
 
 /** Matches a logger name and its message. The message is an event if it starts with a process and a keyword. */
-const LOGGED = /\bjepsen\.[\w.-]+(?:\s*[-:])?\s+(?<message>.*)$/;
+const LOG_LINE = /\bjepsen\.[\w.-]+(?:\s*[-:])?\s+(?<message>.*)$/;
 const EVENT = /^(?<process>-?\d+|:[\w.-]+)\s+:(?<type>[\w-]+)(?:\s+(?<rest>.*))?$/;
-const REST = /^:(?<name>[^\s,]+)(?:\s+(?<values>.*))?$/;
+const OPERATION = /^:(?<name>[^\s,]+)(?:\s+(?<values>.*))?$/;
 /** Matches a line that resembles an event, but has the wrong logger, an invalid process, or a type without a colon. */
 const ALMOST_EVENT = /(?:^|\s)(?:\w[\w-]*\s+:|\d+\s+)(?:invoke|ok|fail|info)\s+:\w/;
 
 /** Whether a line is an event. `bare` lines have no logger prefix, as in history.txt. */
 export function isJepsenEvent(line: string, { bare }: { readonly bare: boolean }): boolean {
-  const said = LOGGED.exec(line)?.groups?.["message"];
-  return said !== undefined ? EVENT.test(said) : bare && EVENT.test(line.trim());
+  const message = LOG_LINE.exec(line)?.groups?.["message"];
+  return message !== undefined ? EVENT.test(message) : bare && EVENT.test(line.trim());
 }
 
 /** The events of a log, without those of the nemesis. Throws HistoryFormatError. */
@@ -29,17 +29,21 @@ export function* readJepsenLog(text: string, skipped: SkippedInput): Generator<H
   let number = 0;
   for (const line of linesOf(text)) {
     number += 1;
-    const said = (LOGGED.exec(line)?.groups?.["message"] ?? line).trim();
-    const match = EVENT.exec(said);
+    const message = (LOG_LINE.exec(line)?.groups?.["message"] ?? line).trim();
+    const match = EVENT.exec(message);
     if (match === null) {
-      if (ALMOST_EVENT.test(said)) {
-        skipped.warnings.add("line", number, () => `ignoring ${excerpt(said)}: expected an event like "3 :ok :read 1"`);
+      if (ALMOST_EVENT.test(message)) {
+        skipped.warnings.add(
+          "line",
+          number,
+          () => `ignoring ${excerpt(message)}: expected an event like "3 :ok :read 1"`,
+        );
       }
       continue;
     }
     const { process = "", type = "", rest = "" } = match.groups ?? {};
     if (process.startsWith(":")) {
-      if (type === "invoke") skipHelper(skipped, { process, line: number });
+      if (type === "invoke") skipHelperProcess(skipped, { process, line: number });
       continue;
     }
     yield {
@@ -65,7 +69,7 @@ interface LoggedEvent {
 
 function operationOf(rest: string, event: LoggedEvent): Pick<HistoryEvent, "name" | "key" | "value" | "revision"> {
   const { line } = event;
-  const match = REST.exec(rest.trim());
+  const match = OPERATION.exec(rest.trim());
   const name = match?.groups?.["name"];
   if (name === undefined)
     throw new HistoryFormatError(line, `expected an operation like :read, found ${excerpt(rest)}`);

@@ -7,11 +7,11 @@ import type { CellValue } from "../models/cell-value.ts";
 import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { EventType, HistoryEvent, RecordedOperation } from "./history-event.ts";
 import type { JsonFields, JsonLine } from "./json-objects.ts";
-import { CAUSE_FIELDS, eventFields, needsOf } from "./needed-fields.ts";
+import { CAUSE_FIELDS, eventFields, requiredParts } from "./needed-fields.ts";
 import { pairEvents } from "./pairing.ts";
 import type { SkippedInput } from "./skipped.ts";
 import { isStepList } from "./steps.ts";
-import { clockOf, compareTimes, type Time, timeOf } from "./times.ts";
+import { compareTimes, type Time, timeOf, toComparableTimes } from "./times.ts";
 import type { RecordFields } from "./unknown-fields.ts";
 
 const TYPES: readonly EventType[] = ["invoke", "ok", "fail", "info"];
@@ -20,12 +20,12 @@ const OPERATION_FIELDS = ["process", "f", "key", "value", "call", "return", "out
 const UNSUCCESSFUL_OPERATION_FIELDS = [...OPERATION_FIELDS, ...CAUSE_FIELDS];
 
 /** Reads the operations of a JSON Lines history, skipping the "nemesis" process. Throws HistoryFormatError. */
-export function readOwnOperations(lines: Iterable<JsonLine>, skipped: SkippedInput): readonly RecordedOperation[] {
-  const [first] = clientsOf(lines);
+export function readJsonOperations(lines: Iterable<JsonLine>, skipped: SkippedInput): readonly RecordedOperation[] {
+  const [first] = clientLines(lines);
   if (first === undefined) return [];
   if (first.fields["type"] !== undefined) return pairEvents(eventsOf(lines, skipped));
-  const operations = Array.from(clientsOf(lines), (each) => operationOf(each, skipped));
-  return operations.every(hasNumbers) ? operations : withRanks(operations);
+  const operations = Array.from(clientLines(lines), (each) => operationOf(each, skipped));
+  return operations.every(hasNumericTimes) ? operations : withRanks(operations);
 }
 
 /** An operation whose timestamps may exceed the precision of a double. */
@@ -34,12 +34,14 @@ interface TimedOperation extends Omit<RecordedOperation, "invokedAt" | "returned
   readonly returnedAt: Time | undefined;
 }
 
-function hasNumbers(operation: TimedOperation): operation is RecordedOperation {
+function hasNumericTimes(operation: TimedOperation): operation is RecordedOperation {
   return typeof operation.invokedAt === "number" && typeof operation.returnedAt !== "string";
 }
 
 function withRanks(operations: readonly TimedOperation[]): readonly RecordedOperation[] {
-  const ranks = clockOf(operations.flatMap(({ invokedAt, returnedAt }) => [invokedAt, returnedAt ?? invokedAt]));
+  const ranks = toComparableTimes(
+    operations.flatMap(({ invokedAt, returnedAt }) => [invokedAt, returnedAt ?? invokedAt]),
+  );
   return operations.map((operation, index) => ({
     ...operation,
     invokedAt: ranks[2 * index] ?? 0,
@@ -48,7 +50,7 @@ function withRanks(operations: readonly TimedOperation[]): readonly RecordedOper
 }
 
 /** Yields the lines of client processes. Throws if events and complete operations are mixed. */
-function* clientsOf(lines: Iterable<JsonLine>): Generator<JsonLine> {
+function* clientLines(lines: Iterable<JsonLine>): Generator<JsonLine> {
   let first: JsonLine | undefined;
   for (const each of lines) {
     if (each.fields["process"] === "nemesis") continue;
@@ -63,25 +65,25 @@ function* clientsOf(lines: Iterable<JsonLine>): Generator<JsonLine> {
 }
 
 function* eventsOf(lines: Iterable<JsonLine>, skipped: SkippedInput): Generator<HistoryEvent> {
-  for (const each of clientsOf(lines)) yield eventOf(each, skipped);
+  for (const each of clientLines(lines)) yield eventOf(each, skipped);
 }
 
 function eventOf({ fields, line }: JsonLine, skipped: SkippedInput): HistoryEvent {
   const type = TYPES.find((known) => known === fields["type"]);
-  const value = valueIn(fields, "value");
-  skipped.fields.add({ line, names: Object.keys(fields), ...eventFields(type, needsOf(fields["f"], value)) });
+  const value = valueField(fields, "value");
+  skipped.fields.add({ line, names: Object.keys(fields), ...eventFields(type, requiredParts(fields["f"], value)) });
   if (type === undefined) throw new HistoryFormatError(line, `"type" must be one of ${TYPES.join(", ")}`);
-  const time = timeIn(fields, "time", line);
-  const index = numberIn(fields, "index", line);
+  const time = timeField(fields, "time", line);
+  const index = numberField(fields, "index", line);
   return { ...commonFields(fields, line), type, value: value ?? null, time, index, line };
 }
 
 function operationOf({ fields, line }: JsonLine, skipped: SkippedInput): TimedOperation {
   skipped.fields.add({ line, names: Object.keys(fields), ...operationFields(fields) });
   const common = commonFields(fields, line);
-  const invokedAt = timeIn(fields, "call", line);
+  const invokedAt = timeField(fields, "call", line);
   if (invokedAt === undefined) throw new HistoryFormatError(line, '"call", the time of the call, is missing');
-  const returnedAt = timeIn(fields, "return", line);
+  const returnedAt = timeField(fields, "return", line);
   const outcome = OUTCOMES.find(
     (known) => known === (fields["outcome"] ?? (returnedAt === undefined ? "unknown" : "ok")),
   );
@@ -92,11 +94,11 @@ function operationOf({ fields, line }: JsonLine, skipped: SkippedInput): TimedOp
   if (returnedAt !== undefined && compareTimes(returnedAt, invokedAt) < 0) {
     throw new HistoryFormatError(line, `"return" ${returnedAt} is before "call" ${invokedAt}`);
   }
-  if (outcome === "unknown") skipAnswer({ fields, line }, skipped);
+  if (outcome === "unknown") checkResponseFields({ fields, line }, skipped);
   return {
     ...common,
-    input: valueIn(fields, "value") ?? null,
-    output: outcome === "unknown" ? undefined : valueIn(fields, "output"),
+    input: valueField(fields, "value") ?? null,
+    output: outcome === "unknown" ? undefined : valueField(fields, "output"),
     outcome,
     invokedAt,
     returnedAt: outcome === "unknown" ? undefined : returnedAt,
@@ -107,7 +109,7 @@ function operationOf({ fields, line }: JsonLine, skipped: SkippedInput): TimedOp
 
 /** Returns the known and the required fields of a line that describes a complete operation. */
 function operationFields(fields: JsonFields): Omit<RecordFields, "line" | "names"> {
-  const needs = needsOf(fields["f"], valueIn(fields, "value"));
+  const needs = requiredParts(fields["f"], valueField(fields, "value"));
   const outcome = fields["outcome"] ?? undefined;
   const isSuccessful = outcome === undefined ? (fields["return"] ?? undefined) !== undefined : outcome === "ok";
   const needed = [
@@ -123,7 +125,7 @@ function operationFields(fields: JsonFields): Omit<RecordFields, "line" | "names
  * Handles response fields on an operation with an unknown outcome. If the line explicitly states that outcome, they are
  * ignored with a warning. Otherwise the author probably forgot `return`, so this throws.
  */
-function skipAnswer({ fields, line }: JsonLine, { warnings }: SkippedInput): void {
+function checkResponseFields({ fields, line }: JsonLine, { warnings }: SkippedInput): void {
   const field = ["output", "revision"].find((name) => (fields[name] ?? undefined) !== undefined);
   if (field === undefined) return;
   if (fields["outcome"] !== "unknown") {
@@ -140,7 +142,7 @@ function commonFields(
   line: number,
 ): Pick<RecordedOperation, "process" | "name" | "key" | "revision"> {
   const { process } = fields;
-  const value = valueIn(fields, "value");
+  const value = valueField(fields, "value");
   // Transactions in Elle's histories have no "f" field.
   const f = fields["f"] ?? (isStepList(value) ? "txn" : undefined);
   if (typeof process !== "string" && typeof process !== "number") {
@@ -150,24 +152,24 @@ function commonFields(
   return {
     process: String(process),
     name: f,
-    key: valueIn(fields, "key") ?? undefined,
-    revision: numberIn(fields, "revision", line),
+    key: valueField(fields, "key") ?? undefined,
+    revision: numberField(fields, "revision", line),
   };
 }
 
-function timeIn(fields: JsonFields, name: string, line: number): Time | undefined {
+function timeField(fields: JsonFields, name: string, line: number): Time | undefined {
   const value = fields[name] ?? undefined;
   const time = timeOf(value);
   if (value === undefined || time !== undefined) return time;
   throw new HistoryFormatError(line, `${excerpt(name)} is not a number`);
 }
 
-function numberIn(fields: JsonFields, name: string, line: number): number | undefined {
-  const value = timeIn(fields, name, line);
+function numberField(fields: JsonFields, name: string, line: number): number | undefined {
+  const value = timeField(fields, name, line);
   return value === undefined ? undefined : Number(value);
 }
 
-function valueIn(fields: JsonFields, name: string): CellValue {
+function valueField(fields: JsonFields, name: string): CellValue {
   return Object.hasOwn(fields, name) ? cellValueOfJson(fields[name]) : undefined;
 }
 

@@ -30,7 +30,7 @@ function* eachLine(text: string): Generator<JsonLine> {
   let line = 0;
   for (const content of linesOf(text)) {
     line += 1;
-    if (content.trim() !== "") yield objectOf(parse(content, line), { text: content, line, what: "the line" });
+    if (content.trim() !== "") yield toJsonLine(parse(content, line), { text: content, line, what: "the line" });
   }
 }
 
@@ -38,11 +38,11 @@ function arrayElements(text: string): readonly JsonLine[] {
   const elements = parse(text, 1);
   if (!Array.isArray(elements)) throw new HistoryFormatError(1, "expected an array of operations");
   let line = 1;
-  let counted = 0;
-  return Array.from(partsOf(text), ({ from, to }, index) => {
+  let offset = 0;
+  return Array.from(itemRanges(text), ({ from, to }, index) => {
     const source = text.slice(from, to).trimStart();
-    for (const begin = to - source.length; counted < begin; counted++) if (text[counted] === "\n") line += 1;
-    return objectOf(elements[index], { text: source, line, what: `element ${index}` });
+    for (const begin = to - source.length; offset < begin; offset++) if (text[offset] === "\n") line += 1;
+    return toJsonLine(elements[index], { text: source, line, what: `element ${index}` });
   });
 }
 
@@ -54,14 +54,14 @@ function parse(text: string, line: number): unknown {
   }
 }
 
-function objectOf(
+function toJsonLine(
   value: unknown,
   { text, line, what }: { readonly text: string; readonly line: number; readonly what: string },
 ): JsonLine {
   if (!isFields(value)) throw new HistoryFormatError(line, `${what} is not a JSON object`);
   // Every field name ends with a quote and a colon, so counting those rules out duplicate fields in most objects.
   const repeated =
-    (text.match(/"\s*:/g)?.length ?? 0) > Object.keys(value).length ? contradictedField(text) : undefined;
+    (text.match(/"\s*:/g)?.length ?? 0) > Object.keys(value).length ? findConflictingField(text) : undefined;
   if (repeated !== undefined) throw HistoryFormatError.repeatedField(line, excerpt(repeated));
   return { fields: value, line };
 }
@@ -71,9 +71,9 @@ function isFields(value: unknown): value is JsonFields {
 }
 
 /** The first field that a valid object gives two different values. JSON.parse would silently keep the last. */
-function contradictedField(text: string): string | undefined {
+function findConflictingField(text: string): string | undefined {
   const values = new Map<string, string>();
-  for (const { from, to } of partsOf(text)) {
+  for (const { from, to } of itemRanges(text)) {
     const [name, value] = splitField(text.slice(from, to));
     if ((values.get(name) ?? value) !== value) return name;
     values.set(name, value);
@@ -87,7 +87,7 @@ function splitField(field: string): readonly [name: string, value: string] {
 }
 
 /** Where the elements of a valid array, or the fields of a valid object, begin and end. */
-function* partsOf(text: string): Generator<{ readonly from: number; readonly to: number }> {
+function* itemRanges(text: string): Generator<{ readonly from: number; readonly to: number }> {
   let depth = 0;
   let from = 0;
   for (const { 0: token, index } of text.matchAll(TOKEN)) {

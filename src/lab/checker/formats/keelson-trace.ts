@@ -5,7 +5,7 @@ import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { HistoryEvent, RecordedOperation } from "./history-event.ts";
 import { cellValueOfJson } from "./json-lines.ts";
 import type { JsonFields, JsonLine } from "./json-objects.ts";
-import { needsOf } from "./needed-fields.ts";
+import { requiredParts } from "./needed-fields.ts";
 import { pairEvents } from "./pairing.ts";
 import type { SkippedInput } from "./skipped.ts";
 
@@ -38,7 +38,7 @@ function* eventsOf(lines: Iterable<JsonLine>, skipped: SkippedInput): Generator<
     if (type === "run") lacksCalls = fields["programs"] !== undefined;
     if (type === "client-invoke") {
       lacksCalls = false;
-      const needed = needsOf(fields["name"], undefined).argument ? ["value"] : [];
+      const needed = requiredParts(fields["name"], undefined).argument ? ["value"] : [];
       skipped.fields.add({ line, names: Object.keys(fields), known: CALL_FIELDS, needed, neededIfUsed: "key" });
       const event = callOf(fields, line);
       calls.set(operation, event);
@@ -48,9 +48,15 @@ function* eventsOf(lines: Iterable<JsonLine>, skipped: SkippedInput): Generator<
       if (call === undefined)
         throw new HistoryFormatError(line, `operation ${String(operation)} returns without a call`);
       calls.delete(operation);
-      const needed = fields["outcome"] === "ok" && needsOf(call.name, call.value).result ? ["value"] : [];
+      const needed = fields["outcome"] === "ok" && requiredParts(call.name, call.value).result ? ["value"] : [];
       skipped.fields.add({ line, names: Object.keys(fields), known: RETURN_FIELDS, needed });
-      yield { ...call, type: endOf(fields, line), ...resultOf(fields, call.name), time: timeOf(fields, line), line };
+      yield {
+        ...call,
+        type: completionType(fields, line),
+        ...resultOf(fields, call.name),
+        time: timeOf(fields, line),
+        line,
+      };
     } else if (operation !== undefined && fields["client"] !== undefined) {
       const reason = (): string =>
         `ignoring a line of type ${excerpt(String(type))}: expected client-invoke or client-return`;
@@ -79,7 +85,7 @@ function clientOf(process: string): string {
   return process.slice(process.indexOf(" ") + 1);
 }
 
-function endOf({ outcome }: JsonFields, line: number): HistoryEvent["type"] {
+function completionType({ outcome }: JsonFields, line: number): HistoryEvent["type"] {
   if (outcome === "ok" || outcome === "fail") return outcome;
   if (outcome === "unknown") return "info";
   throw new HistoryFormatError(line, `outcome ${excerpt(String(outcome))} is unknown; allowed: ok, fail, unknown`);

@@ -27,7 +27,7 @@ export interface Needs {
 }
 
 /** Returns the parts that an operation requires. Unknown operations are rejected later. */
-export function needsOf(name: unknown, value: CellValue): Needs {
+export function requiredParts(name: unknown, value: CellValue): Needs {
   const verb = verbOf(typeof name === "string" ? name : "", value);
   return {
     argument: WITH_ARGUMENT.has(verb),

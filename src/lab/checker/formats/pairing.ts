@@ -1,10 +1,10 @@
 // The pairing of events into operations. Each process runs one operation at a time.
 
 import type { CellValue } from "../models/cell-value.ts";
-import { clockOfEvents, type Stamp } from "./event-order.ts";
+import { logicalEventTimes, type OrderFields } from "./event-order.ts";
 import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { HistoryEvent, RecordedOperation } from "./history-event.ts";
-import { clockOf } from "./times.ts";
+import { toComparableTimes } from "./times.ts";
 
 /** Results that mean an unknown outcome, even in a "fail" event. */
 const TIMEOUTS: ReadonlySet<CellValue> = new Set([":timed-out", ":timeout"]);
@@ -23,24 +23,24 @@ export function pairEvents(
 ): readonly RecordedOperation[] {
   const operations: (RecordedOperation | undefined)[] = [];
   const open = new Map<string, { readonly event: HistoryEvent; readonly at: number; readonly index: number }>();
-  const stamps: Stamp[] = [];
+  const orderFields: OrderFields[] = [];
   for (const event of events) {
-    const at = stamps.push({ index: event.index, time: event.time, line: event.line }) - 1;
+    const at = orderFields.push({ index: event.index, time: event.time, line: event.line }) - 1;
     const call = open.get(event.process);
     if (event.type === "invoke") {
-      if (call !== undefined) throw stillOpen(event, call.event);
+      if (call !== undefined) throw stillPendingError(event, call.event);
       open.set(event.process, { event, at, index: operations.length });
       operations.push(undefined);
     } else if (call !== undefined) {
       open.delete(event.process);
-      operations[call.index] = ended({ call: call.event, invokedAt: call.at, end: event, returnedAt: at });
+      operations[call.index] = completedOperation({ call: call.event, invokedAt: call.at, end: event, returnedAt: at });
     } else if (event.type !== "info") {
       throw new HistoryFormatError(event.line, `process ${event.process} completes ${event.name} without invoking it`);
     }
   }
-  for (const { event, at, index } of open.values()) operations[index] = unfinished(event, at);
+  for (const { event, at, index } of open.values()) operations[index] = pendingOperation(event, at);
   const paired = operations.filter((operation) => operation !== undefined);
-  const clock = byTime ? clockOf(stamps.map(({ time }) => time ?? 0)) : clockOfEvents(stamps);
+  const clock = byTime ? toComparableTimes(orderFields.map(({ time }) => time ?? 0)) : logicalEventTimes(orderFields);
   return clock === undefined ? paired : withClock(paired, clock);
 }
 
@@ -65,14 +65,14 @@ function withClock(operations: readonly RecordedOperation[], clock: readonly num
   });
 }
 
-function stillOpen(event: HistoryEvent, call: HistoryEvent): HistoryFormatError {
+function stillPendingError(event: HistoryEvent, call: HistoryEvent): HistoryFormatError {
   return new HistoryFormatError(
     event.line,
     `process ${event.process} invokes ${event.name} while its ${call.name} from line ${call.line} is still pending`,
   );
 }
 
-function unfinished(call: HistoryEvent, invokedAt: number): RecordedOperation {
+function pendingOperation(call: HistoryEvent, invokedAt: number): RecordedOperation {
   const { process, name, key, value, line } = call;
   return {
     process,
@@ -89,7 +89,7 @@ function unfinished(call: HistoryEvent, invokedAt: number): RecordedOperation {
   };
 }
 
-function ended({
+function completedOperation({
   call,
   invokedAt,
   end,
@@ -110,7 +110,7 @@ function ended({
   }
   const outcome = outcomeOf(end);
   return {
-    ...unfinished(call, invokedAt),
+    ...pendingOperation(call, invokedAt),
     output: outcome === "unknown" ? undefined : end.value,
     outcome,
     returnedAt: outcome === "unknown" ? undefined : returnedAt,

@@ -4,7 +4,7 @@ import { ednFieldName, readEdnHistory } from "./edn-history.ts";
 import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { RecordedOperation } from "./history-event.ts";
 import { isJepsenEvent, readJepsenLog } from "./jepsen-log.ts";
-import { readOwnOperations } from "./json-lines.ts";
+import { readJsonOperations } from "./json-lines.ts";
 import { readJsonLines } from "./json-objects.ts";
 import { isTrace, readTraceOperations } from "./keelson-trace.ts";
 import { linesOf } from "./lines.ts";
@@ -61,8 +61,8 @@ function catchMalformed(read: () => RecordedHistory): ReadHistoryResult {
 
 /** Removes a byte order mark and ANSI escape sequences, and converts bare CR line endings to LF. */
 function plainText(text: string): string {
-  const unmarked = text.startsWith("\uFEFF") ? text.slice(1) : text;
-  const [first = "", ...others] = unmarked.replaceAll(/\r(?![\r\n])/g, "\n").split("\u001B");
+  const withoutBom = text.startsWith("\uFEFF") ? text.slice(1) : text;
+  const [first = "", ...others] = withoutBom.replaceAll(/\r(?![\r\n])/g, "\n").split("\u001B");
   // Terminal control sequences start with this character: ESC [ 1;31 m.
   return others.length === 0 ? first : first + others.map((piece) => piece.replace(/^\[[\d;]*[A-Za-z]/, "")).join("");
 }
@@ -102,11 +102,11 @@ function readJsonHistory(text: string, skipped: SkippedInput): RecordedHistory {
   const [first] = lines;
   if (first !== undefined && isTrace(first))
     return { format: "trace", operations: readTraceOperations(lines, skipped) };
-  return { format: "json-lines", operations: readOwnOperations(lines, skipped) };
+  return { format: "json-lines", operations: readJsonOperations(lines, skipped) };
 }
 
 function formatOf(text: string): Exclude<HistoryFormat, "trace"> {
-  if (isLogged(text)) return "jepsen-log";
+  if (hasJepsenLogLine(text)) return "jepsen-log";
   const [first] = contentLines(text);
   if (first === undefined) throw new HistoryFormatError(1, "the history is empty");
   // In EDN, "#" begins a tag or a set. "# words" is a comment of other languages.
@@ -136,7 +136,7 @@ function unknownFormat(text: string): HistoryFormatError {
  * Whether any line is an event written by a Jepsen logger. The line may have any prefix, even "[main] INFO", unless it
  * starts with "{" like an EDN map or a JSON object.
  */
-function isLogged(text: string): boolean {
+function hasJepsenLogLine(text: string): boolean {
   for (let at = text.indexOf("jepsen."); at !== -1; at = text.indexOf("jepsen.", at)) {
     const begin = text.lastIndexOf("\n", at) + 1;
     const next = text.indexOf("\n", at);
@@ -162,8 +162,8 @@ function isContent(line: string): boolean {
  */
 function isJson(text: string): boolean {
   for (const line of contentLines(text)) {
-    const behind = /[^\s[({,]/.exec(line)?.[0];
-    if (behind !== undefined) return behind === '"';
+    const firstChar = /[^\s[({,]/.exec(line)?.[0];
+    if (firstChar !== undefined) return firstChar === '"';
   }
   return false;
 }

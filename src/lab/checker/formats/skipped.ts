@@ -10,7 +10,10 @@ export interface SkippedInput {
 }
 
 /** Warns that a call is skipped because its process is a keyword, which Jepsen uses for test helpers. */
-export function skipHelper({ warnings }: SkippedInput, { process, line }: { process: string; line: number }): void {
+export function skipHelperProcess(
+  { warnings }: SkippedInput,
+  { process, line }: { process: string; line: number },
+): void {
   if (/^:?nemesis$/.test(process)) return;
   warnings.add("helper", line, () => `ignoring a call of process ${process}: give clients numbers, not keywords`);
 }

@@ -3,7 +3,7 @@
 import type { CellValue } from "../models/cell-value.ts";
 
 const READS: ReadonlySet<CellValue> = new Set([":r", ":read", "r", "read"]);
-const OTHERS: ReadonlySet<CellValue> = new Set([":w", ":write", ":append", ":cas", "w", "write", "append", "cas"]);
+const WRITES: ReadonlySet<CellValue> = new Set([":w", ":write", ":append", ":cas", "w", "write", "append", "cas"]);
 
 /** Whether a value is a list of steps; a read may leave out the value that it does not know yet. */
 export function isStepList(value: CellValue): boolean {
@@ -17,5 +17,5 @@ export function hasReadStep(steps: CellValue): boolean {
 
 function isStep(step: CellValue): boolean {
   if (!Array.isArray(step)) return false;
-  return step.length === 3 ? READS.has(step[0]) || OTHERS.has(step[0]) : step.length === 2 && READS.has(step[0]);
+  return step.length === 3 ? READS.has(step[0]) || WRITES.has(step[0]) : step.length === 2 && READS.has(step[0]);
 }

@@ -33,13 +33,13 @@ export function compareTimes(left: Time, right: Time): number {
 }
 
 /** Maps timestamps to numbers with the same order. Returns their ranks if any timestamp is a string. */
-export function clockOf(times: readonly Time[]): readonly number[] {
+export function toComparableTimes(times: readonly Time[]): readonly number[] {
   if (times.every((time) => typeof time === "number")) return times;
   const sorted = Array.from(times.keys()).sort((left, right) => compareTimes(times[left] ?? 0, times[right] ?? 0));
   const ranks = new Array<number>(times.length).fill(0);
   let rank = 0;
-  sorted.forEach((index, place) => {
-    const before = sorted[place - 1];
+  sorted.forEach((index, position) => {
+    const before = sorted[position - 1];
     if (before !== undefined && compareTimes(times[before] ?? 0, times[index] ?? 0) !== 0) rank += 1;
     ranks[index] = rank;
   });

@@ -38,7 +38,7 @@ const LISTED_MAX = 8;
 
 /** The unknown fields of one history. */
 export class UnknownFields {
-  readonly #spell: (name: string) => string;
+  readonly #formatName: (name: string) => string;
   readonly #firstLines = new Map<string, number>();
   /** Keyed by the known and the unknown field name, in line order. */
   readonly #suspects = new Map<string, Suspect>();
@@ -48,9 +48,9 @@ export class UnknownFields {
   readonly #resemblances = new Map<string, Map<string, boolean>>();
   #latest: { readonly line: number; readonly names: readonly string[] } | undefined;
 
-  /** `spell` formats a field name in the syntax of the file format. */
-  constructor(spell: (name: string) => string = excerpt) {
-    this.#spell = spell;
+  /** `formatName` formats a field name in the syntax of the file format. */
+  constructor(formatName: (name: string) => string = excerpt) {
+    this.#formatName = formatName;
   }
 
   add({ line, names, known, needed, neededIfUsed }: RecordFields): void {
@@ -72,7 +72,10 @@ export class UnknownFields {
   /** An error about the latest record, extended by that record's unknown fields: one of them may be the cause. */
   explain(error: HistoryFormatError): HistoryFormatError {
     if (this.#latest?.line !== error.line || this.#latest.names.length === 0) return error;
-    return new HistoryFormatError(error.line, `${error.reason}; it has the ${this.#listed(this.#latest.names)}`);
+    return new HistoryFormatError(
+      error.line,
+      `${error.reason}; it has the ${this.#describeFields(this.#latest.names)}`,
+    );
   }
 
   /**
@@ -84,19 +87,24 @@ export class UnknownFields {
       .filter(([pair, { missing, isCertain }]) => !this.#cleared.has(pair) && (isCertain || this.#used.has(missing)))
       .map(([, suspect]) => suspect);
     const [earliest] = suspects;
-    if (earliest !== undefined) throw this.#refusal(suspects.filter(({ line }) => line === earliest.line));
+    if (earliest !== undefined) throw this.#misspellingError(suspects.filter(({ line }) => line === earliest.line));
     const [line] = this.#firstLines.values();
-    return line === undefined ? [] : [{ line, reason: `ignoring the ${this.#listed([...this.#firstLines.keys()])}` }];
+    return line === undefined
+      ? []
+      : [{ line, reason: `ignoring the ${this.#describeFields([...this.#firstLines.keys()])}` }];
   }
 
   /** Builds the error for the suspects of one line. Prefers similar names, which are the most likely typos. */
-  #refusal(suspects: readonly Suspect[]): HistoryFormatError {
+  #misspellingError(suspects: readonly Suspect[]): HistoryFormatError {
     const similar = suspects.filter(({ unknown, missing }) => this.#resembles(unknown, missing));
-    const named = similar.length > 0 ? similar : suspects;
-    const unknown = [...new Set(named.map((suspect) => suspect.unknown))];
-    const missing = [...new Set(named.map((suspect) => this.#spell(suspect.missing)))].join(" and no ");
-    const cure = unknown.length === 1 ? "rename or remove it" : "rename or remove them";
-    return new HistoryFormatError(suspects[0]?.line ?? 1, `${this.#listed(unknown)}, and no ${missing}: ${cure}`);
+    const reported = similar.length > 0 ? similar : suspects;
+    const unknown = [...new Set(reported.map((suspect) => suspect.unknown))];
+    const missing = [...new Set(reported.map((suspect) => this.#formatName(suspect.missing)))].join(" and no ");
+    const advice = unknown.length === 1 ? "rename or remove it" : "rename or remove them";
+    return new HistoryFormatError(
+      suspects[0]?.line ?? 1,
+      `${this.#describeFields(unknown)}, and no ${missing}: ${advice}`,
+    );
   }
 
   #resembles(unknown: string, field: string): boolean {
@@ -108,8 +116,8 @@ export class UnknownFields {
     return resembles;
   }
 
-  #listed(names: readonly string[]): string {
-    const listed = names.slice(0, LISTED_MAX).map(this.#spell).join(", ");
+  #describeFields(names: readonly string[]): string {
+    const listed = names.slice(0, LISTED_MAX).map(this.#formatName).join(", ");
     const more = names.length > LISTED_MAX ? ` and ${names.length - LISTED_MAX} more` : "";
     return `unknown ${names.length === 1 ? "field" : "fields"} ${listed}${more}`;
   }

@@ -35,51 +35,51 @@ class CellMachine implements Machine {
   readonly deadState: number;
   readonly #codes: Uint8Array;
   /** The value read, written, expected by a CAS, or appended. */
-  readonly #first: Int32Array;
+  readonly #operands: Int32Array;
   /** The value that a CAS writes. */
-  readonly #second: Int32Array;
+  readonly #casNewValues: Int32Array;
   readonly #values: CellValue[] = [];
-  readonly #numbers = new Map<string, number>();
-  readonly #appended = new Map<number, number>();
+  readonly #valueIds = new Map<string, number>();
+  readonly #appendCache = new Map<number, number>();
   /** The values that reads returned and that compare-and-set operations expected. */
   readonly #seen: SeenTexts;
   /** The one state for all appended texts that no operation saw: they are indistinguishable. */
-  readonly #unseen: number;
+  readonly #unseenState: number;
   readonly #effects = new Map<string, number>();
   #bytesAppended = 0;
 
   constructor(operations: readonly CellOperation[], initial: CellValue) {
-    this.initialState = this.#numberOf(initial);
+    this.initialState = this.#internValue(initial);
     this.#codes = new Uint8Array(operations.length);
-    this.#first = new Int32Array(operations.length);
-    this.#second = new Int32Array(operations.length);
+    this.#operands = new Int32Array(operations.length);
+    this.#casNewValues = new Int32Array(operations.length);
     operations.forEach((operation, index) => {
       this.#encode(operation, index);
     });
-    this.#unseen = this.#values.push(undefined) - 1;
+    this.#unseenState = this.#values.push(undefined) - 1;
     const hasAppends = this.#codes.includes(APPEND);
-    this.#seen = new SeenTexts(hasAppends ? operations.flatMap(seenBy) : []);
+    this.#seen = new SeenTexts(hasAppends ? operations.flatMap(observedValues) : []);
     this.growth = hasAppends ? this.#growth() : undefined;
     // A failed compare-and-set may be legal only in the unseen state, so the search must not prune that state.
-    this.deadState = this.#codes.includes(CAS_REFUSED) ? ILLEGAL : this.#unseen;
+    this.deadState = this.#codes.includes(CAS_REFUSED) ? ILLEGAL : this.#unseenState;
   }
 
   step(state: number, operation: number): number {
-    const first = this.#first[operation] ?? 0;
+    const operand = this.#operands[operation] ?? 0;
     switch (this.#codes[operation]) {
       case READ:
-        return state === first ? state : ILLEGAL;
+        return state === operand ? state : ILLEGAL;
       case WRITE:
       case DELETE:
-        return first;
+        return operand;
       case CAS_SWAPPED:
-        return state === first ? (this.#second[operation] ?? 0) : ILLEGAL;
+        return state === operand ? (this.#casNewValues[operation] ?? 0) : ILLEGAL;
       case CAS_REFUSED:
-        return state === first ? ILLEGAL : state;
+        return state === operand ? ILLEGAL : state;
       case CAS_ANY:
-        return state === first ? (this.#second[operation] ?? 0) : state;
+        return state === operand ? (this.#casNewValues[operation] ?? 0) : state;
       case APPEND:
-        return this.#append(state, first);
+        return this.#append(state, operand);
       default:
         return state;
     }
@@ -87,7 +87,7 @@ class CellMachine implements Machine {
 
   isRead(operation: number): boolean {
     const code = this.#codes[operation];
-    if (code === CAS_SWAPPED || code === CAS_ANY) return this.#first[operation] === this.#second[operation];
+    if (code === CAS_SWAPPED || code === CAS_ANY) return this.#operands[operation] === this.#casNewValues[operation];
     return code === READ || code === READ_ANY || code === CAS_REFUSED;
   }
 
@@ -105,21 +105,21 @@ class CellMachine implements Machine {
 
   effectOf(operation: number): number {
     const code = this.#codes[operation];
-    if (this.isBlind(operation)) return 2 * (this.#first[operation] ?? 0);
-    const effect = `${code}/${this.#first[operation]}/${this.#second[operation]}`;
-    return 2 * numberIn(this.#effects, effect) + 1;
+    if (this.isBlind(operation)) return 2 * (this.#operands[operation] ?? 0);
+    const effect = `${code}/${this.#operands[operation]}/${this.#casNewValues[operation]}`;
+    return 2 * intern(this.#effects, effect) + 1;
   }
 
   needs(operation: number): number {
     const code = this.#codes[operation];
-    return code === READ || code === CAS_SWAPPED ? (this.#first[operation] ?? -1) : -1;
+    return code === READ || code === CAS_SWAPPED ? (this.#operands[operation] ?? -1) : -1;
   }
 
   makes(operation: number): number {
     const code = this.#codes[operation];
-    if (this.isBlind(operation)) return this.#first[operation] ?? -1;
+    if (this.isBlind(operation)) return this.#operands[operation] ?? -1;
     const isCas = code === CAS_SWAPPED || code === CAS_ANY;
-    return isCas && !this.isRead(operation) ? (this.#second[operation] ?? -1) : -1;
+    return isCas && !this.isRead(operation) ? (this.#casNewValues[operation] ?? -1) : -1;
   }
 
   bytesHeld(): number {
@@ -127,18 +127,19 @@ class CellMachine implements Machine {
   }
 
   describeState(state: number): string {
-    return state === this.#unseen ? "a string that was never read" : describeValue(this.#values[state]);
+    return state === this.#unseenState ? "a string that was never read" : describeValue(this.#values[state]);
   }
 
   #growth(): StateGrowth {
-    const made = new Set(Array.from(this.#codes.keys(), (operation) => this.makes(operation)));
-    made.delete(-1);
-    const written = new WrittenTexts(Array.from(made, (number) => [number, this.#values[number]]));
+    const writtenStates = new Set(Array.from(this.#codes.keys(), (operation) => this.makes(operation)));
+    writtenStates.delete(-1);
+    const written = new WrittenTexts(Array.from(writtenStates, (number) => [number, this.#values[number]]));
     return {
       into: (state, later) =>
         state === later ||
-        (state !== this.#unseen && appendableText(this.#values[later]).startsWith(appendableText(this.#values[state]))),
-      beginningsOf: (state) => written.beginningsOf(appendableText(this.#values[state])),
+        (state !== this.#unseenState &&
+          appendableText(this.#values[later]).startsWith(appendableText(this.#values[state]))),
+      beginningsOf: (state) => written.prefixesOf(appendableText(this.#values[state])),
     };
   }
 
@@ -156,46 +157,46 @@ class CellMachine implements Machine {
         return this.#set(index, APPEND, operation.value);
       case "cas": {
         const code = operation.swapped === "any" ? CAS_ANY : operation.swapped ? CAS_SWAPPED : CAS_REFUSED;
-        this.#second[index] = this.#numberOf(operation.to);
+        this.#casNewValues[index] = this.#internValue(operation.to);
         return this.#set(index, code, operation.from);
       }
     }
   }
 
-  #set(index: number, code: number, first: CellValue): void {
+  #set(index: number, code: number, operand: CellValue): void {
     this.#codes[index] = code;
-    this.#first[index] = this.#numberOf(first);
+    this.#operands[index] = this.#internValue(operand);
   }
 
   #append(state: number, suffix: number): number {
-    if (state === this.#unseen) return state;
+    if (state === this.#unseenState) return state;
     // States and suffixes stay far below 2^26, so the sum is an exact integer.
-    const step = state * 0x4000000 + suffix;
-    const known = this.#appended.get(step);
+    const cacheKey = state * 0x4000000 + suffix;
+    const known = this.#appendCache.get(cacheKey);
     if (known !== undefined) return known;
     const text = `${appendableText(this.#values[state])}${appendableText(this.#values[suffix])}`;
-    const after = this.#seen.hasOneWithPrefix(text) ? this.#numberOf(text) : this.#unseen;
+    const after = this.#seen.hasOneWithPrefix(text) ? this.#internValue(text) : this.#unseenState;
     // An estimate that covers the string, its JSON key and the table entries.
     this.#bytesAppended += 4 * text.length + 200;
-    this.#appended.set(step, after);
+    this.#appendCache.set(cacheKey, after);
     return after;
   }
 
-  #numberOf(value: CellValue): number {
+  #internValue(value: CellValue): number {
     const name = JSON.stringify(value) ?? "undefined";
-    const number = this.#numbers.get(name) ?? this.#values.push(value) - 1;
-    this.#numbers.set(name, number);
+    const number = this.#valueIds.get(name) ?? this.#values.push(value) - 1;
+    this.#valueIds.set(name, number);
     return number;
   }
 }
 
-function seenBy(operation: CellOperation): readonly CellValue[] {
+function observedValues(operation: CellOperation): readonly CellValue[] {
   if (operation.kind === "read") return [operation.seen];
   return operation.kind === "cas" ? [operation.from] : [];
 }
 
 /** The number of a name; a new name gets the next number. */
-function numberIn(numbers: Map<string, number>, name: string): number {
+function intern(numbers: Map<string, number>, name: string): number {
   const number = numbers.get(name) ?? numbers.size;
   numbers.set(name, number);
   return number;

@@ -29,13 +29,13 @@ class CounterMachine implements Machine {
   readonly growth: StateGrowth | undefined;
   readonly #operations: readonly Operation<CounterInput, CounterOutput>[];
   readonly #sums: number[] = [];
-  readonly #numbers = new Map<number, number>();
+  readonly #stateIds = new Map<number, number>();
 
   constructor(operations: readonly Operation<CounterInput, CounterOutput>[], initial: number) {
     this.#operations = operations;
-    this.initialState = this.#numberOf(initial);
-    const steps = operations.map(({ input }) => (input.kind === "add" ? Math.sign(input.by) : 0));
-    const direction = steps.includes(-1) ? (steps.includes(1) ? 0 : -1) : 1;
+    this.initialState = this.#internSum(initial);
+    const signs = operations.map(({ input }) => (input.kind === "add" ? Math.sign(input.by) : 0));
+    const direction = signs.includes(-1) ? (signs.includes(1) ? 0 : -1) : 1;
     // A monotonic counter cannot return to an earlier value, so the search can backtrack once it overshoots a pending
     // read.
     if (direction !== 0) {
@@ -48,7 +48,7 @@ class CounterMachine implements Machine {
 
   step(state: number, operation: number): number {
     const { input, returned } = this.#operations[operation] ?? {};
-    if (input?.kind === "add") return this.#numberOf(this.#sumOf(state) + input.by);
+    if (input?.kind === "add") return this.#internSum(this.#sumOf(state) + input.by);
     return returned === undefined || returned.output === this.#sumOf(state) ? state : ILLEGAL;
   }
 
@@ -63,13 +63,13 @@ class CounterMachine implements Machine {
 
   effectOf(operation: number): number {
     const input = this.#operations[operation]?.input;
-    return input?.kind === "add" ? this.#numberOf(input.by) : ILLEGAL;
+    return input?.kind === "add" ? this.#internSum(input.by) : ILLEGAL;
   }
 
   needs(operation: number): number {
     const { input, returned } = this.#operations[operation] ?? {};
     if (this.growth === undefined || input?.kind !== "read" || returned?.output === undefined) return ILLEGAL;
-    return this.#numberOf(returned.output);
+    return this.#internSum(returned.output);
   }
 
   bytesHeld(): number {
@@ -84,9 +84,9 @@ class CounterMachine implements Machine {
     return this.#sums[state] ?? 0;
   }
 
-  #numberOf(sum: number): number {
-    const number = this.#numbers.get(sum) ?? this.#sums.push(sum) - 1;
-    this.#numbers.set(sum, number);
+  #internSum(sum: number): number {
+    const number = this.#stateIds.get(sum) ?? this.#sums.push(sum) - 1;
+    this.#stateIds.set(sum, number);
     return number;
   }
 }

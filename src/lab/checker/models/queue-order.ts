@@ -21,63 +21,63 @@ interface QueuedValue {
  */
 export function suggestedOrder(operations: readonly QueueOperation[]): PlaceOf<QueueInput, QueueOutput> | undefined {
   const queuedValues = queuedValuesOf(operations);
-  const order = queuedValues && orderOf(queuedValues);
+  const order = queuedValues && topologicalOrder(queuedValues);
   if (order === undefined) return undefined;
-  const lost = operations
+  const unknownDequeues = operations
     .filter(({ input, returned }) => input.kind === "dequeue" && returned === undefined)
     .sort((left, right) => left.invokedAt - right.invokedAt);
-  const places = placesOf(order, { operations, lost });
-  return (operation) => places.get(operation);
+  const positions = assignPositions(order, { operations, lost: unknownDequeues });
+  return (operation) => positions.get(operation);
 }
 
 function queuedValuesOf(operations: readonly QueueOperation[]): readonly QueuedValue[] | undefined {
-  const puts = new Map<string, QueueOperation>();
-  const takers = new Map<string, QueueOperation>();
+  const enqueues = new Map<string, QueueOperation>();
+  const dequeues = new Map<string, QueueOperation>();
   for (const operation of operations) {
     const { input, returned } = operation;
     if (input.kind === "dequeue" && returned === undefined) continue;
     const value: CellValue = input.kind === "enqueue" ? input.value : returned?.output;
     const name = JSON.stringify(value ?? null);
-    const others = input.kind === "enqueue" ? puts : takers;
+    const others = input.kind === "enqueue" ? enqueues : dequeues;
     if (others.has(name) || value === undefined || value === null) return undefined;
     others.set(name, operation);
   }
-  if ([...takers.keys()].some((name) => !puts.has(name))) return undefined;
-  return Array.from(puts, ([name, put]) => ({ put, taken: takers.get(name) }));
+  if ([...dequeues.keys()].some((name) => !enqueues.has(name))) return undefined;
+  return Array.from(enqueues, ([name, enqueue]) => ({ put: enqueue, taken: dequeues.get(name) }));
 }
 
-const putBy = ({ put }: QueuedValue): number => put.returned?.at ?? Infinity;
-const takenBy = ({ taken }: QueuedValue): number => taken?.returned?.at ?? Infinity;
+const enqueueEnd = ({ put: enqueue }: QueuedValue): number => enqueue.returned?.at ?? Infinity;
+const dequeueEnd = ({ taken: dequeue }: QueuedValue): number => dequeue?.returned?.at ?? Infinity;
 
 /** Sorts the values topologically, by repeatedly choosing a value that no remaining value must precede. */
-function orderOf(queuedValues: readonly QueuedValue[]): readonly QueuedValue[] | undefined {
+function topologicalOrder(queuedValues: readonly QueuedValue[]): readonly QueuedValue[] | undefined {
   const byCall = [...queuedValues].sort((left, right) => left.put.invokedAt - right.put.invokedAt);
-  const byPut = [...queuedValues].sort((left, right) => putBy(left) - putBy(right));
-  const byTaken = [...queuedValues].sort((left, right) => takenBy(left) - takenBy(right));
+  const byEnqueueEnd = [...queuedValues].sort((left, right) => enqueueEnd(left) - enqueueEnd(right));
+  const byDequeueEnd = [...queuedValues].sort((left, right) => dequeueEnd(left) - dequeueEnd(right));
   const done = new Set<QueuedValue>();
-  const called: QueuedValue[] = [];
+  const candidates: QueuedValue[] = [];
   const order: QueuedValue[] = [];
-  let [nextCall, nextPut, nextTaken] = [0, 0, 0];
+  let [nextCall, nextEnqueue, nextDequeue] = [0, 0, 0];
   while (order.length < queuedValues.length) {
-    while (isIn(done, byPut[nextPut])) nextPut += 1;
-    while (isIn(done, byTaken[nextTaken])) nextTaken += 1;
-    const [firstPut, firstTaken] = [byPut[nextPut], byTaken[nextTaken]];
-    const putLimit = firstPut === undefined ? Infinity : putBy(firstPut);
-    const takenLimit = firstTaken === undefined ? Infinity : takenBy(firstTaken);
-    for (; (byCall[nextCall]?.put.invokedAt ?? Infinity) <= putLimit; nextCall++) {
+    while (isIn(done, byEnqueueEnd[nextEnqueue])) nextEnqueue += 1;
+    while (isIn(done, byDequeueEnd[nextDequeue])) nextDequeue += 1;
+    const [firstEnqueued, firstDequeued] = [byEnqueueEnd[nextEnqueue], byDequeueEnd[nextDequeue]];
+    const enqueueLimit = firstEnqueued === undefined ? Infinity : enqueueEnd(firstEnqueued);
+    const dequeueLimit = firstDequeued === undefined ? Infinity : dequeueEnd(firstDequeued);
+    for (; (byCall[nextCall]?.put.invokedAt ?? Infinity) <= enqueueLimit; nextCall++) {
       const queuedValue = byCall[nextCall];
       if (queuedValue === undefined) break;
-      called.push(queuedValue);
+      candidates.push(queuedValue);
     }
     // A value that was never dequeued comes as late as possible.
-    const next = called
-      .filter(({ taken }) => taken === undefined || taken.invokedAt <= takenLimit)
+    const next = candidates
+      .filter(({ taken: dequeue }) => dequeue === undefined || dequeue.invokedAt <= dequeueLimit)
       .reduce<QueuedValue | undefined>(
-        (best, each) => (best && takenBy(best) <= takenBy(each) ? best : each),
+        (best, each) => (best && dequeueEnd(best) <= dequeueEnd(each) ? best : each),
         undefined,
       );
     if (next === undefined) return undefined;
-    called.splice(called.indexOf(next), 1);
+    candidates.splice(candidates.indexOf(next), 1);
     done.add(next);
     order.push(next);
   }
@@ -89,28 +89,31 @@ function isIn(done: ReadonlySet<QueuedValue>, queuedValue: QueuedValue | undefin
 }
 
 /** Places each operation as late as possible: just before its own return, or the return of an operation after it. */
-function placesOf(
+function assignPositions(
   order: readonly QueuedValue[],
-  { operations, lost }: { readonly operations: readonly QueueOperation[]; readonly lost: readonly QueueOperation[] },
+  {
+    operations,
+    lost: unknownDequeues,
+  }: { readonly operations: readonly QueueOperation[]; readonly lost: readonly QueueOperation[] },
 ): ReadonlyMap<QueueOperation, number> {
   const ranks = new Map<QueueOperation, number>();
-  order.forEach(({ put, taken }, rank) => {
-    ranks.set(put, rank);
-    if (taken !== undefined) ranks.set(taken, rank);
+  order.forEach(({ put: enqueue, taken: dequeue }, rank) => {
+    ranks.set(enqueue, rank);
+    if (dequeue !== undefined) ranks.set(dequeue, rank);
   });
-  const places = new Map<QueueOperation, number>();
+  const positions = new Map<QueueOperation, number>();
   const place = (operation: QueueOperation | undefined): void => {
-    if (operation !== undefined) places.set(operation, places.size);
+    if (operation !== undefined) positions.set(operation, positions.size);
   };
-  let [put, taken, lostTaken] = [0, 0, 0];
+  let [enqueueRank, dequeueRank, nextUnknown] = [0, 0, 0];
   const returns = operations.filter(({ returned }) => returned !== undefined);
   returns.sort((left, right) => (left.returned?.at ?? 0) - (right.returned?.at ?? 0));
   for (const operation of returns) {
     const rank = ranks.get(operation) ?? 0;
-    for (; put <= rank; put++) place(order[put]?.put);
+    for (; enqueueRank <= rank; enqueueRank++) place(order[enqueueRank]?.put);
     if (operation.input.kind === "enqueue") continue;
     // If no completed dequeue returned an earlier value, assign that value to a dequeue with an unknown outcome.
-    for (; taken <= rank; taken++) place(order[taken]?.taken ?? lost[lostTaken++]);
+    for (; dequeueRank <= rank; dequeueRank++) place(order[dequeueRank]?.taken ?? unknownDequeues[nextUnknown++]);
   }
-  return places;
+  return positions;
 }

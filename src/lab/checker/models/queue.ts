@@ -16,7 +16,7 @@ export function queueModel({
 } = {}): Model<QueueInput, QueueOutput> {
   return {
     name: isOrdered ? "fifo-queue" : "unordered-queue",
-    partition: (history) => [{ name: "", operations: withoutUntaken(history) }],
+    partition: (history) => [{ name: "", operations: dropUnobservedEnqueues(history) }],
     compile: (operations) => new QueueMachine(operations, { isOrdered, initial }),
     suggest: (operations) => (initial.length === 0 ? suggestedOrder(operations) : undefined),
     describe: ({ input, returned }) => {
@@ -28,23 +28,25 @@ export function queueModel({
 }
 
 /** Drops enqueues of unknown outcome whose value no dequeue returned. That doesn't change the verdict. */
-function withoutUntaken(
+function dropUnobservedEnqueues(
   history: readonly Operation<QueueInput, QueueOutput>[],
 ): readonly Operation<QueueInput, QueueOutput>[] {
-  const taken = new Set(history.map(({ input, returned }) => input.kind === "dequeue" && nameOf(returned?.output)));
+  const dequeued = new Set(
+    history.map(({ input, returned }) => input.kind === "dequeue" && valueKey(returned?.output)),
+  );
   return history.filter(
-    ({ input, returned }) => returned !== undefined || input.kind !== "enqueue" || taken.has(nameOf(input.value)),
+    ({ input, returned }) => returned !== undefined || input.kind !== "enqueue" || dequeued.has(valueKey(input.value)),
   );
 }
 
-function nameOf(value: CellValue): string {
+function valueKey(value: CellValue): string {
   return JSON.stringify(value ?? null);
 }
 
 const ENQUEUE = 0;
 const DEQUEUE = 1;
 const DEQUEUE_ANY = 2;
-const FIND_EMPTY = 3;
+const DEQUEUE_EMPTY = 3;
 
 /** In an unordered queue, a marker for the removal of an unknown value. */
 const TAKEN = -1;
@@ -58,7 +60,7 @@ class QueueMachine implements Machine {
   /**
    * Marks the values whose every copy was returned by a completed dequeue, so that no other dequeue can remove them.
    */
-  readonly #isPromised: Uint8Array;
+  readonly #isReserved: Uint8Array;
   readonly #values: CellValue[] = [];
   readonly #valueNumbers = new Map<string, number>();
   readonly #states: Int32Array[] = [];
@@ -70,50 +72,52 @@ class QueueMachine implements Machine {
     { isOrdered, initial }: { readonly isOrdered: boolean; readonly initial: readonly CellValue[] },
   ) {
     this.#isOrdered = isOrdered;
-    const first = Int32Array.from(initial, (value) => this.#numberOfValue(value));
-    this.initialState = this.#numberOf(isOrdered ? first : first.sort());
+    const first = Int32Array.from(initial, (value) => this.#internValue(value));
+    this.initialState = this.#internState(isOrdered ? first : first.sort());
     this.#codes = Uint8Array.from(operations, ({ input, returned }) => {
       if (input.kind === "enqueue") return ENQUEUE;
       if (returned === undefined) return DEQUEUE_ANY;
-      return returned.output === undefined || returned.output === null ? FIND_EMPTY : DEQUEUE;
+      return returned.output === undefined || returned.output === null ? DEQUEUE_EMPTY : DEQUEUE;
     });
     this.#operands = Int32Array.from(operations, ({ input, returned }) =>
-      this.#numberOfValue(input.kind === "enqueue" ? input.value : returned?.output),
+      this.#internValue(input.kind === "enqueue" ? input.value : returned?.output),
     );
-    this.#isPromised = this.#promised();
+    this.#isReserved = this.#reservedValues();
   }
 
-  #promised(): Uint8Array {
-    const left = new Int32Array(this.#values.length);
-    for (const value of this.#heldIn(this.initialState)) left[value] = (left[value] ?? 0) + 1;
+  #reservedValues(): Uint8Array {
+    const remaining = new Int32Array(this.#values.length);
+    for (const value of this.#contentsOf(this.initialState)) remaining[value] = (remaining[value] ?? 0) + 1;
     this.#operands.forEach((value, operation) => {
       const change = this.#codes[operation] === ENQUEUE ? 1 : this.#codes[operation] === DEQUEUE ? -1 : 0;
-      left[value] = (left[value] ?? 0) + change;
+      remaining[value] = (remaining[value] ?? 0) + change;
     });
-    return Uint8Array.from(left, (count) => Number(count <= 0));
+    return Uint8Array.from(remaining, (count) => Number(count <= 0));
   }
 
   step(state: number, operation: number): number {
-    const held = this.#heldIn(state);
+    const contents = this.#contentsOf(state);
     const value = this.#operands[operation] ?? 0;
     switch (this.#codes[operation]) {
       case ENQUEUE:
-        return this.#numberOf(this.#isOrdered ? inserted(held, held.length, value) : sortedIn(held, value));
+        return this.#internState(
+          this.#isOrdered ? insertAt(contents, contents.length, value) : insertSorted(contents, value),
+        );
       case DEQUEUE: {
-        const place = this.#isOrdered && held[0] !== value ? -1 : held.indexOf(value);
-        return place === -1 || leftIn(held) === 0 ? ILLEGAL : this.#numberOf(without(held, place));
+        const index = this.#isOrdered && contents[0] !== value ? -1 : contents.indexOf(value);
+        return index === -1 || queueLength(contents) === 0 ? ILLEGAL : this.#internState(removeAt(contents, index));
       }
       case DEQUEUE_ANY:
-        if (leftIn(held) === 0) return state;
-        if (!this.#isOrdered) return this.#numberOf(sortedIn(held, TAKEN));
-        return this.#isPromised[held[0] ?? 0] === 1 ? ILLEGAL : this.#numberOf(without(held, 0));
+        if (queueLength(contents) === 0) return state;
+        if (!this.#isOrdered) return this.#internState(insertSorted(contents, TAKEN));
+        return this.#isReserved[contents[0] ?? 0] === 1 ? ILLEGAL : this.#internState(removeAt(contents, 0));
       default:
-        return leftIn(held) === 0 ? state : ILLEGAL;
+        return queueLength(contents) === 0 ? state : ILLEGAL;
     }
   }
 
   isRead(operation: number): boolean {
-    return this.#codes[operation] === FIND_EMPTY;
+    return this.#codes[operation] === DEQUEUE_EMPTY;
   }
 
   isBlind(): boolean {
@@ -131,14 +135,14 @@ class QueueMachine implements Machine {
   outlook(times: SearchedTimes): (state: number) => boolean {
     if (!this.#isOrdered) return () => true;
     const timings = this.#timings(times);
-    if (timings.some(({ taken, enqueued }) => taken > enqueued) || hasWrongOrder(timings)) return () => false;
+    if (timings.some(({ dequeued, enqueued }) => dequeued > enqueued) || hasWrongOrder(timings)) return () => false;
     return (state) => {
-      let begin = Number.NEGATIVE_INFINITY;
-      for (const value of this.#heldIn(state)) {
+      let latestDequeueStart = Number.NEGATIVE_INFINITY;
+      for (const value of this.#contentsOf(state)) {
         const timing = timings[value];
         if (timing?.enqueued !== 1) continue;
-        if (timing.takenBy < begin) return false;
-        begin = Math.max(begin, timing.takenFrom);
+        if (timing.dequeueEnd < latestDequeueStart) return false;
+        latestDequeueStart = Math.max(latestDequeueStart, timing.dequeueStart);
       }
       return true;
     };
@@ -146,11 +150,11 @@ class QueueMachine implements Machine {
 
   #timings({ calledAt, dueAt }: SearchedTimes): readonly ValueTiming[] {
     // A value that no dequeue returned stays forever, unless a dequeue of unknown outcome took it.
-    const takenFrom = this.#codes.includes(DEQUEUE_ANY) ? Number.NEGATIVE_INFINITY : Infinity;
+    const dequeueStart = this.#codes.includes(DEQUEUE_ANY) ? Number.NEGATIVE_INFINITY : Infinity;
     const timings = this.#values.map((): ValueTiming => {
-      return { enqueued: 0, taken: 0, putFrom: 0, putBy: Infinity, takenFrom, takenBy: Infinity };
+      return { enqueued: 0, dequeued: 0, enqueueStart: 0, enqueueEnd: Infinity, dequeueStart, dequeueEnd: Infinity };
     });
-    for (const value of this.#heldIn(this.initialState)) {
+    for (const value of this.#contentsOf(this.initialState)) {
       const timing = timings[value];
       if (timing !== undefined) timing.enqueued += 1;
     }
@@ -159,12 +163,12 @@ class QueueMachine implements Machine {
       if (timing === undefined) return;
       if (this.#codes[operation] === ENQUEUE) {
         timing.enqueued += 1;
-        timing.putFrom = calledAt(operation);
-        timing.putBy = dueAt(operation);
+        timing.enqueueStart = calledAt(operation);
+        timing.enqueueEnd = dueAt(operation);
       } else if (this.#codes[operation] === DEQUEUE) {
-        if (dueAt(operation) < Infinity) timing.taken += 1;
-        timing.takenFrom = calledAt(operation);
-        timing.takenBy = dueAt(operation);
+        if (dueAt(operation) < Infinity) timing.dequeued += 1;
+        timing.dequeueStart = calledAt(operation);
+        timing.dequeueEnd = dueAt(operation);
       }
     });
     return timings;
@@ -175,32 +179,32 @@ class QueueMachine implements Machine {
   }
 
   describeState(state: number): string {
-    const held = this.#heldIn(state).filter((value) => value !== TAKEN);
-    const shown = Array.from(held.subarray(0, VALUES_SHOWN), (value) => describeValue(this.#values[value]));
-    const taken = this.#heldIn(state).length - held.length;
-    const more = held.length > VALUES_SHOWN ? `, ... ${held.length} in all` : "";
+    const contents = this.#contentsOf(state).filter((value) => value !== TAKEN);
+    const shown = Array.from(contents.subarray(0, VALUES_SHOWN), (value) => describeValue(this.#values[value]));
+    const taken = this.#contentsOf(state).length - contents.length;
+    const more = contents.length > VALUES_SHOWN ? `, ... ${contents.length} in all` : "";
     return `[${shown.join(", ")}${more}]${taken === 0 ? "" : ` without ${taken} of them`}`;
   }
 
-  #heldIn(state: number): Int32Array {
+  #contentsOf(state: number): Int32Array {
     return this.#states[state] ?? new Int32Array(0);
   }
 
-  #numberOf(content: Int32Array): number {
+  #internState(content: Int32Array): number {
     // If the TAKEN markers account for all values, the queue is empty. Drop the markers, so that they cannot apply to
     // later values.
-    const held = leftIn(content) === 0 ? new Int32Array(0) : content;
-    const name = held.join();
+    const normalized = queueLength(content) === 0 ? new Int32Array(0) : content;
+    const name = normalized.join();
     const known = this.#stateNumbers.get(name);
     if (known !== undefined) return known;
-    const number = this.#states.push(held) - 1;
+    const number = this.#states.push(normalized) - 1;
     this.#stateNumbers.set(name, number);
-    this.#bytes += 4 * held.length + name.length + 200;
+    this.#bytes += 4 * normalized.length + name.length + 200;
     return number;
   }
 
-  #numberOfValue(value: CellValue): number {
-    const name = nameOf(value);
+  #internValue(value: CellValue): number {
+    const name = valueKey(value);
     const number = this.#valueNumbers.get(name) ?? this.#values.push(value) - 1;
     this.#valueNumbers.set(name, number);
     return number;
@@ -216,50 +220,52 @@ const VALUES_SHOWN = 12;
 interface ValueTiming {
   enqueued: number;
   /** The number of dequeues of this value that must take effect. */
-  taken: number;
-  putFrom: number;
-  putBy: number;
-  takenFrom: number;
-  takenBy: number;
+  dequeued: number;
+  enqueueStart: number;
+  enqueueEnd: number;
+  dequeueStart: number;
+  dequeueEnd: number;
 }
 
 /** Whether a value was certainly enqueued after another one, and certainly taken before it. */
 function hasWrongOrder(timings: readonly ValueTiming[]): boolean {
   const single = timings.filter(({ enqueued }) => enqueued === 1);
-  const byReturn = [...single].sort((left, right) => left.putBy - right.putBy);
+  const byReturn = [...single].sort((left, right) => left.enqueueEnd - right.enqueueEnd);
   let next = 0;
-  let begin = Number.NEGATIVE_INFINITY;
-  for (const { putFrom, takenBy } of [...single].sort((left, right) => left.putFrom - right.putFrom)) {
-    for (; (byReturn[next]?.putBy ?? Infinity) < putFrom; next++) {
-      begin = Math.max(begin, byReturn[next]?.takenFrom ?? begin);
+  let latestDequeueStart = Number.NEGATIVE_INFINITY;
+  for (const { enqueueStart, dequeueEnd } of [...single].sort(
+    (left, right) => left.enqueueStart - right.enqueueStart,
+  )) {
+    for (; (byReturn[next]?.enqueueEnd ?? Infinity) < enqueueStart; next++) {
+      latestDequeueStart = Math.max(latestDequeueStart, byReturn[next]?.dequeueStart ?? latestDequeueStart);
     }
-    if (takenBy < begin) return true;
+    if (dequeueEnd < latestDequeueStart) return true;
   }
   return false;
 }
 
 /** Counts the values left in a queue. Each TAKEN marker cancels one value. */
-function leftIn(held: Int32Array): number {
-  const firstValue = held.findIndex((value) => value !== TAKEN);
-  return firstValue === -1 ? 0 : held.length - 2 * firstValue;
+function queueLength(contents: Int32Array): number {
+  const firstValue = contents.findIndex((value) => value !== TAKEN);
+  return firstValue === -1 ? 0 : contents.length - 2 * firstValue;
 }
 
-function sortedIn(held: Int32Array, value: number): Int32Array {
-  const place = held.findIndex((other) => other > value);
-  return inserted(held, place === -1 ? held.length : place, value);
+function insertSorted(contents: Int32Array, value: number): Int32Array {
+  const index = contents.findIndex((other) => other > value);
+  return insertAt(contents, index === -1 ? contents.length : index, value);
 }
 
-function inserted(held: Int32Array, place: number, value: number): Int32Array {
-  const longer = new Int32Array(held.length + 1);
-  longer.set(held.subarray(0, place));
-  longer[place] = value;
-  longer.set(held.subarray(place), place + 1);
+function insertAt(contents: Int32Array, index: number, value: number): Int32Array {
+  const longer = new Int32Array(contents.length + 1);
+  longer.set(contents.subarray(0, index));
+  longer[index] = value;
+  longer.set(contents.subarray(index), index + 1);
   return longer;
 }
 
-function without(held: Int32Array, place: number): Int32Array {
-  const shorter = new Int32Array(held.length - 1);
-  shorter.set(held.subarray(0, place));
-  shorter.set(held.subarray(place + 1), place);
+function removeAt(contents: Int32Array, index: number): Int32Array {
+  const shorter = new Int32Array(contents.length - 1);
+  shorter.set(contents.subarray(0, index));
+  shorter.set(contents.subarray(index + 1), index);
   return shorter;
 }

@@ -20,23 +20,23 @@ export class SeenTexts {
 
 /** Indexes the IDs of directly written values by their string form. */
 export class WrittenTexts {
-  readonly #numbers = new Map<string, number[]>();
+  readonly #idsByText = new Map<string, number[]>();
   readonly #lengths: readonly number[];
 
   constructor(written: Iterable<readonly [number, CellValue]>) {
     for (const [number, value] of written) {
       const text = appendableText(value);
-      const others = this.#numbers.get(text);
-      if (others === undefined) this.#numbers.set(text, [number]);
+      const others = this.#idsByText.get(text);
+      if (others === undefined) this.#idsByText.set(text, [number]);
       else others.push(number);
     }
-    this.#lengths = [...new Set(Array.from(this.#numbers.keys(), ({ length }) => length))];
+    this.#lengths = [...new Set(Array.from(this.#idsByText.keys(), ({ length }) => length))];
   }
 
   /** Returns the IDs of the values that are prefixes of `text`. */
-  beginningsOf(text: string): readonly number[] {
+  prefixesOf(text: string): readonly number[] {
     return this.#lengths.flatMap((length) => {
-      return length <= text.length ? (this.#numbers.get(text.slice(0, length)) ?? []) : [];
+      return length <= text.length ? (this.#idsByText.get(text.slice(0, length)) ?? []) : [];
     });
   }
 }

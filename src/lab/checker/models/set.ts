@@ -29,8 +29,8 @@ export function setModel({
     describe: ({ input, returned }) => {
       const call = `${input.kind}(${input.kind === "read" ? "" : describeValue(input.element)})`;
       if (returned === undefined) return `${call} -> unknown`;
-      const isTold = input.kind === "read" || typeof returned.output === "boolean";
-      return isTold ? `${call} -> ${describeValue(returned.output)}` : call;
+      const hasOutput = input.kind === "read" || typeof returned.output === "boolean";
+      return hasOutput ? `${call} -> ${describeValue(returned.output)}` : call;
     },
   };
 }
@@ -53,7 +53,7 @@ class SetMachine implements Machine {
   readonly #operations: readonly SetOperation[];
   /** The element of each operation and, for reads, the returned set. */
   readonly #elements: Int32Array;
-  readonly #read: readonly (State | undefined)[];
+  readonly #readResults: readonly (State | undefined)[];
   readonly #values: CellValue[] = [];
   readonly #valueNumbers = new Map<string, number>();
   readonly #states: State[] = [];
@@ -62,11 +62,11 @@ class SetMachine implements Machine {
 
   constructor(operations: readonly SetOperation[], initial: readonly CellValue[]) {
     this.#operations = operations;
-    this.initialState = this.#numberOf(this.#stateOf(initial));
+    this.initialState = this.#internState(this.#stateOf(initial));
     this.#elements = Int32Array.from(operations, ({ input }) =>
-      input.kind === "read" ? ILLEGAL : this.#numberOfValue(input.element),
+      input.kind === "read" ? ILLEGAL : this.#internValue(input.element),
     );
-    this.#read = operations.map(({ input, returned }) => {
+    this.#readResults = operations.map(({ input, returned }) => {
       if (input.kind !== "read" || returned === undefined) return undefined;
       return this.#stateOf(Array.isArray(returned.output) ? returned.output : []);
     });
@@ -77,18 +77,18 @@ class SetMachine implements Machine {
 
   step(state: number, operation: number): number {
     const { input, returned } = this.#operations[operation] ?? {};
-    const held = this.#states[state] ?? EMPTY;
+    const current = this.#states[state] ?? EMPTY;
     if (input === undefined || input.kind === "read") {
-      const read = this.#read[operation];
-      return read === undefined || (read.size === held.size && read.bits === held.bits) ? state : ILLEGAL;
+      const read = this.#readResults[operation];
+      return read === undefined || (read.size === current.size && read.bits === current.bits) ? state : ILLEGAL;
     }
     const element = this.#elements[operation] ?? 0;
-    const isHeld = hasBit(held.bits, element);
-    const isTold = typeof returned?.output === "boolean";
-    if (input.kind === "contains") return isTold && returned.output !== isHeld ? ILLEGAL : state;
-    const changes = (input.kind === "add") !== isHeld;
-    if (isTold && returned.output !== changes) return ILLEGAL;
-    return changes ? this.#numberOf(toggled(held, element)) : state;
+    const isMember = hasBit(current.bits, element);
+    const hasOutput = typeof returned?.output === "boolean";
+    if (input.kind === "contains") return hasOutput && returned.output !== isMember ? ILLEGAL : state;
+    const changes = (input.kind === "add") !== isMember;
+    if (hasOutput && returned.output !== changes) return ILLEGAL;
+    return changes ? this.#internState(toggled(current, element)) : state;
   }
 
   isRead(operation: number): boolean {
@@ -111,16 +111,16 @@ class SetMachine implements Machine {
    */
   outlook({ dueAt }: SearchedTimes): (state: number) => boolean {
     if (this.#operations.some(({ input }) => input.kind === "remove")) return () => true;
-    const reads = this.#read
+    const reads = this.#readResults
       .filter((read, operation): read is State => read !== undefined && dueAt(operation) < Infinity)
       .sort((left, right) => left.size - right.size);
-    const isChain = reads.every((read, index) => index === 0 || isWithin(reads[index - 1] ?? EMPTY, read));
+    const isChain = reads.every((read, index) => index === 0 || isSubset(reads[index - 1] ?? EMPTY, read));
     if (!isChain) return () => false;
     return (state) => {
-      const held = this.#states[state] ?? EMPTY;
-      const smaller = countWhile(reads, ({ size }) => size <= held.size);
+      const current = this.#states[state] ?? EMPTY;
+      const smaller = countWhile(reads, ({ size }) => size <= current.size);
       const [before, after] = [reads[smaller - 1], reads[smaller]];
-      return (before === undefined || isWithin(before, held)) && (after === undefined || isWithin(held, after));
+      return (before === undefined || isSubset(before, current)) && (after === undefined || isSubset(current, after));
     };
   }
 
@@ -138,12 +138,12 @@ class SetMachine implements Machine {
   }
 
   #stateOf(values: readonly CellValue[]): State {
-    const elements = [...new Set(values.map((value) => this.#numberOfValue(value)))];
+    const elements = [...new Set(values.map((value) => this.#internValue(value)))];
     const hash = elements.reduce((sum, element) => sum ^ hashOf(element), 0);
     return { bits: bitsOf(elements), size: elements.length, hash };
   }
 
-  #numberOf(state: State): number {
+  #internState(state: State): number {
     const candidates = this.#byHash.get(state.hash) ?? [];
     const known = candidates.find((number) => this.#states[number]?.bits === state.bits);
     if (known !== undefined) return known;
@@ -153,7 +153,7 @@ class SetMachine implements Machine {
     return number;
   }
 
-  #numberOfValue(value: CellValue): number {
+  #internValue(value: CellValue): number {
     const name = JSON.stringify(value ?? null);
     const number = this.#valueNumbers.get(name) ?? this.#values.push(value) - 1;
     this.#valueNumbers.set(name, number);
@@ -170,7 +170,7 @@ function toggled({ bits, size, hash }: State, element: number): State {
   return { bits: bits ^ (1n << BigInt(element)), size: size + change, hash: hash ^ hashOf(element) };
 }
 
-function isWithin(part: State, whole: State): boolean {
+function isSubset(part: State, whole: State): boolean {
   return (part.bits & whole.bits) === part.bits;
 }
 
@@ -183,8 +183,8 @@ function bitsOf(elements: readonly number[]): bigint {
   const highest = elements.reduce((high, element) => Math.max(high, element), 0);
   const digits = new Uint8Array((highest >> 2) + 1);
   for (const element of elements) {
-    const place = digits.length - 1 - (element >> 2);
-    digits[place] = (digits[place] ?? 0) | (1 << (element & 3));
+    const index = digits.length - 1 - (element >> 2);
+    digits[index] = (digits[index] ?? 0) | (1 << (element & 3));
   }
   return BigInt(`0x${Array.from(digits, (digit) => digit.toString(16)).join("")}`);
 }

@@ -4,7 +4,7 @@ import { unreachable } from "../../../base/index.ts";
 import type { Operation } from "../history.ts";
 import { ILLEGAL, type Machine, type SearchedTimes, type StateFacts } from "../model.ts";
 import { type CellValue, describeValue } from "./cell-value.ts";
-import { type NumberedValue, SeenValues, UNSEEN } from "./seen-values.ts";
+import { type EncodedValue, SeenValues, UNSEEN } from "./seen-values.ts";
 import type { TransactionInput, TransactionOutput, TransactionStep } from "./transaction.ts";
 
 type Transaction = Operation<TransactionInput, TransactionOutput>;
@@ -20,9 +20,9 @@ interface CompiledStep {
   /** The ID of the key. */
   readonly key: number;
   /** The ID of the value that is read, written or expected, or of the appended element. */
-  readonly first: number;
+  readonly operand: number;
   /** The ID of the value that a compare-and-set writes. */
-  readonly second: number;
+  readonly newValue: number;
 }
 
 /** The observed values of a key, and the kinds of update that it receives. */
@@ -39,7 +39,7 @@ export class StoreMachine implements Machine {
   readonly initialState: number;
   readonly facts: StateFacts;
   readonly #transactions: readonly (readonly CompiledStep[])[];
-  readonly #isKnown: readonly boolean[];
+  readonly #hasReturned: readonly boolean[];
   readonly #effects: readonly number[];
   readonly #keys: StoreKey[] = [];
   readonly #keyNumbers = new Map<string, number>();
@@ -48,30 +48,30 @@ export class StoreMachine implements Machine {
   readonly #stores: (readonly number[])[] = [];
   readonly #storeNumbers = new Map<string, number>();
   /** Caches the result of `step` for each state and operation. */
-  readonly #taken = new Map<number, number>();
+  readonly #stepCache = new Map<number, number>();
 
   constructor(operations: readonly Transaction[], initial: CellValue) {
     const seen = operations.map(({ input, returned }) =>
-      input.steps.map((step, index) => this.#see(step, returned && { output: returned.output[index] })),
+      input.steps.map((step, index) => this.#recordStep(step, returned && { output: returned.output[index] })),
     );
-    const first = this.#keys.map((key) => key.values.add(this.#numbered(initial)));
-    for (const key of this.#keys) key.isWritten ||= first[0] !== 0;
+    const initialStore = this.#keys.map((key) => key.values.add(this.#encode(initial)));
+    for (const key of this.#keys) key.isWritten ||= initialStore[0] !== 0;
     this.#transactions = operations.map(({ input }, operation) =>
       input.steps.map((step, index) => this.#compile(step, seen[operation]?.[index])),
     );
-    this.#effects = numbersOf(operations.map(({ input }) => JSON.stringify(input)));
-    this.#isKnown = operations.map(({ returned }) => returned !== undefined);
+    this.#effects = internAll(operations.map(({ input }) => JSON.stringify(input)));
+    this.#hasReturned = operations.map(({ returned }) => returned !== undefined);
     this.facts = this.#factsOfRegisters();
-    this.initialState = this.#numberOfStore(first);
+    this.initialState = this.#internStore(initialStore);
   }
 
   step(state: number, operation: number): number {
     // Both factors stay far below 2^26, so that the sum is exact.
-    const name = state * this.#transactions.length + operation;
-    const known = this.#taken.get(name);
+    const cacheKey = state * this.#transactions.length + operation;
+    const known = this.#stepCache.get(cacheKey);
     if (known !== undefined) return known;
     const after = this.#apply(state, operation);
-    this.#taken.set(name, after);
+    this.#stepCache.set(cacheKey, after);
     return after;
   }
 
@@ -90,28 +90,28 @@ export class StoreMachine implements Machine {
 
   /** An append-only list must be a prefix or an extension of every value that is read from its key. */
   outlook({ dueAt }: SearchedTimes): (state: number) => boolean {
-    const hopeful = this.#keys.map(({ values }) => new Uint8Array(values.size).fill(1));
-    const hopefulLost = this.#keys.map(({ values }) => new Uint8Array(values.size).fill(1));
+    const viable = this.#keys.map(({ values }) => new Uint8Array(values.size).fill(1));
+    const viableIfExtended = this.#keys.map(({ values }) => new Uint8Array(values.size).fill(1));
     const read = new Map<string, CompiledStep>();
     this.#transactions.forEach((steps, operation) => {
       if (dueAt(operation) === Infinity) return;
       for (const step of steps) {
         if (step.code === READ && this.#keys[step.key]?.isWritten === false)
-          read.set(`${step.key} ${step.first}`, step);
+          read.set(`${step.key} ${step.operand}`, step);
       }
     });
-    for (const { key, first } of read.values()) {
-      const related = this.#keys[key]?.values.related(first);
-      related?.from.forEach((isFrom, value) => {
-        if (isFrom === 1) return;
-        (hopefulLost[key] ?? [])[value] = 0;
-        if (related.before[value] === 0) (hopeful[key] ?? [])[value] = 0;
+    for (const { key, operand } of read.values()) {
+      const related = this.#keys[key]?.values.prefixesAndExtensions(operand);
+      related?.from.forEach((isExtension, value) => {
+        if (isExtension === 1) return;
+        (viableIfExtended[key] ?? [])[value] = 0;
+        if (related.before[value] === 0) (viable[key] ?? [])[value] = 0;
       });
     }
     return (state) =>
       (this.#stores[state] ?? []).every((value, key) => {
         if (this.#keys[key]?.isWritten !== false) return true;
-        return value >= 0 ? hopeful[key]?.[value] === 1 : hopefulLost[key]?.[lastSeen(value)] === 1;
+        return value >= 0 ? viable[key]?.[value] === 1 : viableIfExtended[key]?.[lastSeenPrefix(value)] === 1;
       });
   }
 
@@ -121,50 +121,52 @@ export class StoreMachine implements Machine {
    */
   #factsOfRegisters(): StateFacts {
     const isRegister = this.#keys.map(({ isWritten, isAppended }) => isWritten && !isAppended);
-    const begins = [0];
-    for (const { values } of this.#keys) begins.push((begins.at(-1) ?? 0) + values.size);
-    const factOf = (key: number, value: number): number => (begins[key] ?? 0) + value;
-    const among = (values: ReadonlyMap<number, number>): readonly number[] =>
+    const offsets = [0];
+    for (const { values } of this.#keys) offsets.push((offsets.at(-1) ?? 0) + values.size);
+    const factOf = (key: number, value: number): number => (offsets[key] ?? 0) + value;
+    const toFacts = (values: ReadonlyMap<number, number>): readonly number[] =>
       Array.from(values).flatMap(([key, value]) => (isRegister[key] && value !== UNSEEN ? [factOf(key, value)] : []));
     return {
-      of: (state) => among(new Map(this.#stores[state]?.entries())),
+      of: (state) => toFacts(new Map(this.#stores[state]?.entries())),
       lost: (before, after) => {
-        const held = this.#stores[after] ?? [];
-        const left: number[] = [];
+        const newStore = this.#stores[after] ?? [];
+        const lostFacts: number[] = [];
         this.#stores[before]?.forEach((value, key) => {
-          if (value !== held[key] && isRegister[key] && value !== UNSEEN) left.push(factOf(key, value));
+          if (value !== newStore[key] && isRegister[key] && value !== UNSEEN) lostFacts.push(factOf(key, value));
         });
-        return left;
+        return lostFacts;
       },
       needs: (operation) => {
         const found = new Map<number, number>();
-        for (const { code, key, first } of this.#steps(operation)) {
-          if (!found.has(key)) found.set(key, code === READ || code === CAS ? first : UNSEEN);
+        for (const { code, key, operand } of this.#steps(operation)) {
+          if (!found.has(key)) found.set(key, code === READ || code === CAS ? operand : UNSEEN);
         }
-        return among(found);
+        return toFacts(found);
       },
       makes: (operation) => {
-        const made = new Map<number, number>();
-        for (const { code, key, first, second } of this.#steps(operation)) {
-          if (code === WRITE) made.set(key, first);
-          if (code === CAS) made.set(key, second);
+        const written = new Map<number, number>();
+        for (const { code, key, operand, newValue } of this.#steps(operation)) {
+          if (code === WRITE) written.set(key, operand);
+          if (code === CAS) written.set(key, newValue);
         }
-        return among(made);
+        return toFacts(written);
       },
     };
   }
 
   bytesHeld(): number {
     // Each store is kept as an array and as a string key. Each cached step is a map entry.
-    return this.#stores.length * (16 * this.#keys.length + 200) + this.#taken.size * 40 + this.#elements.length * 200;
+    return (
+      this.#stores.length * (16 * this.#keys.length + 200) + this.#stepCache.size * 40 + this.#elements.length * 200
+    );
   }
 
   describeState(state: number): string {
     const described = (this.#stores[state] ?? []).map((value, key) => {
       const { name, values, isWritten } = this.#keys[key] ?? { name: "", values: undefined, isWritten: true };
-      if (value >= 0) return `${describeValue(name)}: ${describeValue(this.#plain(values?.valueOf(value) ?? []))}`;
-      if (isWritten || lastSeen(value) === 0) return `${describeValue(name)}: a value that was never read`;
-      const seen = describeValue(this.#plain(values?.valueOf(lastSeen(value)) ?? []));
+      if (value >= 0) return `${describeValue(name)}: ${describeValue(this.#decode(values?.valueOf(value) ?? []))}`;
+      if (isWritten || lastSeenPrefix(value) === 0) return `${describeValue(name)}: a value that was never read`;
+      const seen = describeValue(this.#decode(values?.valueOf(lastSeenPrefix(value)) ?? []));
       return `${describeValue(name)}: ${seen} and more`;
     });
     return `{${described.join(", ")}}`;
@@ -176,67 +178,67 @@ export class StoreMachine implements Machine {
 
   #apply(state: number, operation: number): number {
     const store = [...(this.#stores[state] ?? [])];
-    for (const { code, key, first, second } of this.#steps(operation)) {
-      const held = store[key] ?? 0;
+    for (const { code, key, operand, newValue } of this.#steps(operation)) {
+      const current = store[key] ?? 0;
       switch (code) {
         case READ:
-          if (held !== first) return ILLEGAL;
+          if (current !== operand) return ILLEGAL;
           break;
         case WRITE:
-          store[key] = first;
+          store[key] = operand;
           break;
         case APPEND:
-          store[key] = this.#append(held, key, first);
+          store[key] = this.#append(current, key, operand);
           break;
         case CAS:
           // A transaction with an unknown outcome may have failed its comparison, which leaves the state unchanged.
-          if (held !== first) return this.#isKnown[operation] === true ? ILLEGAL : state;
-          store[key] = second;
+          if (current !== operand) return this.#hasReturned[operation] === true ? ILLEGAL : state;
+          store[key] = newValue;
           break;
         default:
           break;
       }
     }
-    return this.#numberOfStore(store);
+    return this.#internStore(store);
   }
 
-  #append(held: number, key: number, element: number): number {
+  #append(current: number, key: number, element: number): number {
     const { values, isWritten } = this.#keys[key] ?? {};
-    if (held < 0 || values === undefined) return held;
-    const longer = values.append(held, element);
-    return longer === UNSEEN && isWritten === false ? lostAfter(held) : longer;
+    if (current < 0 || values === undefined) return current;
+    const longer = values.append(current, element);
+    return longer === UNSEEN && isWritten === false ? unseenExtensionId(current) : longer;
   }
 
   /** Records how a step updates its key. Returns the ID of the value that the step read or expects, if any. */
-  #see(step: TransactionStep, returned: { readonly output: CellValue } | undefined): number | undefined {
-    const key = this.#keys[this.#numberOfKey(step.key)];
+  #recordStep(step: TransactionStep, returned: { readonly output: CellValue } | undefined): number | undefined {
+    const key = this.#keys[this.#internKey(step.key)];
     if (key === undefined) return undefined;
-    if (step.kind === "read") return returned && key.values.add(this.#numbered(returned.output));
+    if (step.kind === "read") return returned && key.values.add(this.#encode(returned.output));
     if (step.kind === "append") key.isAppended = true;
     else key.isWritten = true;
-    return step.kind === "cas" ? key.values.add(this.#numbered(step.from)) : undefined;
+    return step.kind === "cas" ? key.values.add(this.#encode(step.from)) : undefined;
   }
 
   /** `seen` is the ID of the value that the step read or expects. */
   #compile(step: TransactionStep, seen: number | undefined): CompiledStep {
-    const key = this.#numberOfKey(step.key);
+    const key = this.#internKey(step.key);
     const values = this.#keys[key]?.values ?? new SeenValues();
-    const numberOf = (value: CellValue): number => values.find(this.#numbered(value));
+    const numberOf = (value: CellValue): number => values.find(this.#encode(value));
     switch (step.kind) {
       case "read":
-        return { code: seen === undefined ? READ_ANY : READ, key, first: seen ?? 0, second: 0 };
+        return { code: seen === undefined ? READ_ANY : READ, key, operand: seen ?? 0, newValue: 0 };
       case "write":
-        return { code: WRITE, key, first: numberOf(step.value), second: 0 };
+        return { code: WRITE, key, operand: numberOf(step.value), newValue: 0 };
       case "append":
-        return { code: APPEND, key, first: this.#numberOfElement(step.value), second: 0 };
+        return { code: APPEND, key, operand: this.#internElement(step.value), newValue: 0 };
       case "cas":
-        return { code: CAS, key, first: seen ?? 0, second: numberOf(step.to) };
+        return { code: CAS, key, operand: seen ?? 0, newValue: numberOf(step.to) };
       default:
         return unreachable(step);
     }
   }
 
-  #numberOfKey(name: CellValue): number {
+  #internKey(name: CellValue): number {
     const text = JSON.stringify(name) ?? "";
     const number =
       this.#keyNumbers.get(text) ??
@@ -245,19 +247,19 @@ export class StoreMachine implements Machine {
     return number;
   }
 
-  #numbered(value: CellValue): NumberedValue {
+  #encode(value: CellValue): EncodedValue {
     if (value === undefined || value === null) return [];
     return Array.isArray(value)
-      ? value.map((element: CellValue) => this.#numberOfElement(element))
-      : this.#numberOfElement(value);
+      ? value.map((element: CellValue) => this.#internElement(element))
+      : this.#internElement(value);
   }
 
-  #plain(value: NumberedValue): CellValue {
+  #decode(value: EncodedValue): CellValue {
     if (typeof value === "number") return this.#elements[value];
     return value.length === 0 ? null : value.map((element) => this.#elements[element]);
   }
 
-  #numberOfElement(value: CellValue): number {
+  #internElement(value: CellValue): number {
     // Lists are keyed by their JSON. The prefixes keep that JSON from colliding with a string value.
     const name = Array.isArray(value)
       ? `list ${JSON.stringify(value)}`
@@ -269,7 +271,7 @@ export class StoreMachine implements Machine {
     return number;
   }
 
-  #numberOfStore(store: readonly number[]): number {
+  #internStore(store: readonly number[]): number {
     const name = store.join();
     const number = this.#storeNumbers.get(name) ?? this.#stores.push(store) - 1;
     this.#storeNumbers.set(name, number);
@@ -278,16 +280,16 @@ export class StoreMachine implements Machine {
 }
 
 /** Returns the ID of an unobserved list whose longest observed prefix is `value`. The ID never equals UNSEEN. */
-function lostAfter(value: number): number {
+function unseenExtensionId(value: number): number {
   return -2 - value;
 }
 
-function lastSeen(value: number): number {
+function lastSeenPrefix(value: number): number {
   return -2 - value;
 }
 
 /** Equal texts get equal numbers. */
-function numbersOf(texts: readonly string[]): readonly number[] {
+function internAll(texts: readonly string[]): readonly number[] {
   const numbers = new Map<string, number>();
   return texts.map((text) => {
     const number = numbers.get(text) ?? numbers.size;

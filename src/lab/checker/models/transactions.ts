@@ -42,7 +42,7 @@ function partition(history: readonly Transaction[]): readonly Part<TransactionIn
 /** Selects the transactions that returned, or wrote a value that another one saw or expected. */
 function isNeededIn(history: readonly Transaction[]): (transaction: Transaction) => boolean {
   const seen = new Map<string, Set<CellValue>>();
-  const see = (key: CellValue, value: CellValue): void => {
+  const recordSeen = (key: CellValue, value: CellValue): void => {
     const name = nameOf(key);
     const ofKey = seen.get(name) ?? new Set();
     seen.set(name, ofKey);
@@ -51,8 +51,8 @@ function isNeededIn(history: readonly Transaction[]): (transaction: Transaction)
   };
   for (const { input, returned } of history) {
     input.steps.forEach((step, index) => {
-      if (step.kind === "read" && returned !== undefined) see(step.key, returned.output[index]);
-      if (step.kind === "cas") see(step.key, step.from);
+      if (step.kind === "read" && returned !== undefined) recordSeen(step.key, returned.output[index]);
+      if (step.kind === "cas") recordSeen(step.key, step.from);
     });
   }
   const isSeen = (step: TransactionStep): boolean => {
@@ -76,13 +76,13 @@ class KeyGroups {
   groupOf(key: string): string {
     let group = key;
     for (
-      let above = this.#parents.get(group);
-      above !== undefined && above !== group;
-      above = this.#parents.get(group)
+      let parent = this.#parents.get(group);
+      parent !== undefined && parent !== group;
+      parent = this.#parents.get(group)
     ) {
       // Path splitting keeps the trees shallow.
-      this.#parents.set(group, this.#parents.get(above) ?? above);
-      group = above;
+      this.#parents.set(group, this.#parents.get(parent) ?? parent);
+      group = parent;
     }
     return group;
   }
@@ -101,11 +101,11 @@ class KeyGroups {
 }
 
 /** The maximum number of keys in the name of a part. */
-const KEYS_NAMED = 5;
+const LISTED_KEYS_MAX = 5;
 
 function describeKeys(keys: readonly string[]): string {
-  const shown = keys.slice(0, KEYS_NAMED).map((key) => describeValue(JSON.parse(key) as CellValue));
-  const more = keys.length > KEYS_NAMED ? ` and ${keys.length - KEYS_NAMED} more` : "";
+  const shown = keys.slice(0, LISTED_KEYS_MAX).map((key) => describeValue(JSON.parse(key) as CellValue));
+  const more = keys.length > LISTED_KEYS_MAX ? ` and ${keys.length - LISTED_KEYS_MAX} more` : "";
   return `${keys.length === 1 ? "key" : "keys"} ${shown.join(", ")}${more}`;
 }
 

@@ -19,10 +19,10 @@ import { setModel } from "../models/set.ts";
 import { transactionsModel } from "../models/transactions.ts";
 import { guessModel } from "./guess-model.ts";
 import { initialValues } from "./initial-values.ts";
-import { type KeyedOperation, keysOf } from "./keys.ts";
+import { extractKeys, type KeyedOperation } from "./keys.ts";
 import {
   counterOperation,
-  dequeuesOf,
+  expandDrain,
   keyValueOperation,
   mutexOperation,
   ownedMutexOperation,
@@ -34,7 +34,7 @@ import {
 } from "./operations.ts";
 import { unusedValues } from "./unused-values.ts";
 import { unwrittenValue } from "./unwritten-value.ts";
-import { isList, type ModelName, requireKnown, verbsOf } from "./verbs.ts";
+import { isList, type ModelName, requireSupported, resolveVerbs } from "./verbs.ts";
 
 /** How to check a recorded history. */
 export interface RecordedCheckOptions
@@ -122,9 +122,9 @@ export function checkRecorded(history: RecordedHistory, options: RecordedCheckOp
 
 function check(history: RecordedHistory, options: RecordedCheckOptions): RecordedCheckResult {
   const { format, operations } = history;
-  const all = keysOf(verbsOf(operations));
+  const all = extractKeys(resolveVerbs(operations));
   const model = options.model ?? guessModel(all);
-  requireKnown(all, model);
+  requireSupported(all, model);
   // Operations that definitely failed had no effect and are dropped, except for failed comparisons.
   const failedCas = options.failedCas ?? (format === "jepsen-log" ? "refused" : "no-effect");
   const keyed = all.filter(({ recorded, verb }) => {
@@ -137,7 +137,7 @@ function check(history: RecordedHistory, options: RecordedCheckOptions): Recorde
   for (const initial of initialValues(keyed, { model, given: options.initial })) {
     const found = checkAs(keyed, { model, initial, options });
     steps += found.steps;
-    best = better(best, { ...counts, ...found, initial, steps });
+    best = betterResult(best, { ...counts, ...found, initial, steps });
     if (best.verdict === "linearizable") break;
   }
   if (best === undefined) throw new RangeError("no initial value to check with");
@@ -154,19 +154,19 @@ function isPlainRefusal({ input, output }: RecordedOperation): boolean {
 }
 
 /** Combines the results for two initial values. "linearizable" takes precedence, then "unknown". */
-function better(left: RecordedCheckResult | undefined, right: RecordedCheckResult): RecordedCheckResult {
+function betterResult(left: RecordedCheckResult | undefined, right: RecordedCheckResult): RecordedCheckResult {
   if (left === undefined || right.verdict === "linearizable") return right;
   if (left.verdict === "not-linearizable" && right.verdict === "not-linearizable") {
-    return placed(right) > placed(left) ? right : left;
+    return placedCount(right) > placedCount(left) ? right : left;
   }
   return left.verdict === "unknown" ? left : right;
 }
 
-function placed(result: Extract<RecordedCheckResult, { verdict: "not-linearizable" }>): number {
+function placedCount(result: Extract<RecordedCheckResult, { verdict: "not-linearizable" }>): number {
   return result.violations.reduce((sum, { prefix }) => sum + prefix.length, 0);
 }
 
-type Found =
+type ModelResult =
   | (CheckResult<unknown, unknown> & { readonly verdict: "unknown" })
   | {
       readonly verdict: "linearizable";
@@ -188,7 +188,7 @@ function checkAs(
     initial,
     options,
   }: { readonly model: ModelName; readonly initial: CellValue; readonly options: RecordedCheckOptions },
-): Found {
+): ModelResult {
   const values = isList(initial) ? initial : [];
   switch (model) {
     case "register":
@@ -199,8 +199,8 @@ function checkAs(
     case "mutex":
       return runByKey(keyed, mutexOperation, { model: mutexModel(), options });
     case "owner-aware-mutex": {
-      const isNamed = keyed.every(({ input }) => input !== null && input !== undefined);
-      const convert = isNamed ? ownedMutexOperation : mutexOperation;
+      const hasOwners = keyed.every(({ input }) => input !== null && input !== undefined);
+      const convert = hasOwners ? ownedMutexOperation : mutexOperation;
       return runByKey(keyed, convert, { model: mutexModel({ hasOwner: true }), options });
     }
     case "counter":
@@ -210,7 +210,7 @@ function checkAs(
     case "fifo-queue":
     case "unordered-queue": {
       const queues = queueModel({ isOrdered: model === "fifo-queue", initial: values });
-      return runByKey(keyed.flatMap(dequeuesOf), queueOperation, { model: queues, options });
+      return runByKey(keyed.flatMap(expandDrain), queueOperation, { model: queues, options });
     }
     case "transactions":
       if (keyed.some(({ verb, key }) => verb === "txn" && key !== undefined)) {
@@ -225,12 +225,12 @@ function runByKey<Input, Output>(
   keyed: readonly KeyedOperation[],
   convert: (operation: KeyedOperation) => Operation<Input, Output>,
   { model, options }: { readonly model: Model<Input, Output>; readonly options: RecordedCheckOptions },
-): Found {
+): ModelResult {
   if (keyed.every(({ key }) => key === undefined)) return run(keyed, convert, { model, options });
-  return run(keyed, withKey(convert), { model: byKey(model), options });
+  return run(keyed, keyedConverter(convert), { model: byKey(model), options });
 }
 
-function withKey<Input, Output>(convert: (operation: KeyedOperation) => Operation<Input, Output>) {
+function keyedConverter<Input, Output>(convert: (operation: KeyedOperation) => Operation<Input, Output>) {
   return (operation: KeyedOperation): Operation<{ readonly key: CellValue; readonly input: Input }, Output> => {
     const converted = convert(operation);
     return { ...converted, input: { key: operation.key ?? null, input: converted.input } };
@@ -241,7 +241,7 @@ function run<Input, Output>(
   keyed: readonly KeyedOperation[],
   convert: (operation: KeyedOperation) => Operation<Input, Output>,
   { model, options }: { readonly model: Model<Input, Output>; readonly options: RecordedCheckOptions },
-): Found {
+): ModelResult {
   const origins = new Map<Operation<Input, Output>, RecordedOperation>();
   const history = keyed.map((operation) => {
     const converted = convert(operation);

@@ -20,9 +20,9 @@ const IDENTIFYING_VERBS: readonly (readonly [Verb, ModelName])[] = [
 /** Infers the model from the operations' verbs, results and keys. */
 export function guessModel(operations: readonly KeyedOperation[]): ModelName {
   const verbs = new Set(operations.map(({ verb }) => verb));
-  const told = IDENTIFYING_VERBS.find(([verb]) => verbs.has(verb));
-  if (told !== undefined) return told[1];
-  if (verbs.has("add")) return operations.some(seesSet) ? "set" : "counter";
+  const match = IDENTIFYING_VERBS.find(([verb]) => verbs.has(verb));
+  if (match !== undefined) return match[1];
+  if (verbs.has("add")) return operations.some(impliesSet) ? "set" : "counter";
   // Appending anything but a string implies lists, which only the transactions model supports.
   if (operations.some(({ verb, input }) => verb === "append" && typeof input !== "string")) return "transactions";
   const hasKeys = operations.some(({ recorded }) => recorded.key !== undefined);
@@ -31,6 +31,6 @@ export function guessModel(operations: readonly KeyedOperation[]): ModelName {
 }
 
 /** Both counters and sets have "add". A non-numeric argument, or a read that returns a list, implies a set. */
-function seesSet({ verb, input, output }: KeyedOperation): boolean {
+function impliesSet({ verb, input, output }: KeyedOperation): boolean {
   return verb === "add" ? typeof input !== "number" : isList(output);
 }

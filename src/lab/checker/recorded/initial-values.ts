@@ -16,10 +16,10 @@ export function initialValues(
 ): readonly CellValue[] {
   if (given !== undefined) return [given];
   if (!MAY_BEGIN_WITH_ZERO.has(model)) return [null];
-  const seen = operations.flatMap(seenBy);
+  const seen = operations.flatMap(observationsOf);
   if (seen.some(({ value }) => value === null) || !operations.some(usesZero)) return [null];
-  const written = zerosWritten(operations);
-  const isUnexplained = ({ value, key, at }: Sighting): boolean =>
+  const written = firstZeroWriteTimes(operations);
+  const isUnexplained = ({ value, key, at }: Observation): boolean =>
     value === 0 && !((written.get(nameOf(key)) ?? Infinity) < at);
   return seen.some(isUnexplained) ? [0] : [null, 0];
 }
@@ -30,7 +30,7 @@ function usesZero(operation: KeyedOperation): boolean {
   if (verb === "cas" && pairOf(input)?.[0] === 0) return true;
   const steps = verb === "txn" && isList(input) ? input : [];
   return (
-    seenBy(operation).some(({ value }) => value === 0) ||
+    observationsOf(operation).some(({ value }) => value === 0) ||
     steps.some((step) => isList(step) && pairOf(step[2])?.[0] === 0 && String(step[0]).endsWith("cas"))
   );
 }
@@ -38,7 +38,7 @@ function usesZero(operation: KeyedOperation): boolean {
 /** The models whose initial value is ambiguous. Counters always default to 0, and the other models to empty. */
 const MAY_BEGIN_WITH_ZERO: ReadonlySet<ModelName> = new Set(["register", "cas-register", "transactions"]);
 
-interface Sighting {
+interface Observation {
   readonly key: CellValue;
   readonly value: CellValue;
   /** When the operation that saw it returned. */
@@ -46,7 +46,7 @@ interface Sighting {
 }
 
 /** Returns the values that an operation definitely observed. */
-function seenBy({ recorded, verb, key, input, output }: KeyedOperation): readonly Sighting[] {
+function observationsOf({ recorded, verb, key, input, output }: KeyedOperation): readonly Observation[] {
   const { outcome, returnedAt: at } = recorded;
   if (outcome !== "ok" || at === undefined) return [];
   if (verb === "read") return [{ key, value: output ?? null, at }];
@@ -64,7 +64,7 @@ function seenBy({ recorded, verb, key, input, output }: KeyedOperation): readonl
 }
 
 /** The time of the first call that writes 0, by key. */
-function zerosWritten(operations: readonly KeyedOperation[]): ReadonlyMap<string, number> {
+function firstZeroWriteTimes(operations: readonly KeyedOperation[]): ReadonlyMap<string, number> {
   const written = new Map<string, number>();
   for (const operation of operations) {
     for (const key of keysSetToZero(operation)) {

@@ -3,10 +3,10 @@
 import { HistoryFormatError } from "../formats/format-error.ts";
 import { isStepList } from "../formats/steps.ts";
 import type { CellValue } from "../models/cell-value.ts";
-import { isList, pairOf, type Verb, type VerbedOperation } from "./verbs.ts";
+import { isList, type OperationWithVerb, pairOf, type Verb } from "./verbs.ts";
 
 /** An operation whose key has been taken out of its argument and its result. */
-export interface KeyedOperation extends VerbedOperation {
+export interface KeyedOperation extends OperationWithVerb {
   /** Undefined if the history has only one object. */
   readonly key: CellValue;
   readonly input: CellValue;
@@ -17,7 +17,7 @@ export interface KeyedOperation extends VerbedOperation {
 const WITHOUT_ARGUMENT: ReadonlySet<Verb> = new Set(["read", "delete", "acquire", "release", "dequeue", "drain"]);
 
 /** Operations whose result is needed for the check. */
-const RESULTS_COUNT: ReadonlySet<Verb> = new Set(["read", "dequeue", "drain", "txn"]);
+const WITH_RESULT: ReadonlySet<Verb> = new Set(["read", "dequeue", "drain", "txn"]);
 
 /**
  * Extracts the key of each operation, independently of the model. A history uses [key value] pairs if every argument
@@ -28,30 +28,30 @@ const RESULTS_COUNT: ReadonlySet<Verb> = new Set(["read", "dequeue", "drain", "t
  *
  * Throws HistoryFormatError if only some operations have a key.
  */
-export function keysOf(operations: readonly VerbedOperation[]): readonly KeyedOperation[] {
-  if (operations.some(({ recorded }) => recorded.key !== undefined)) return operations.map(withOwnKey);
-  const certain = operations.find(mustBePair);
-  const other = operations.find((operation) => !canBePair(operation));
-  if (certain !== undefined && other === undefined) return splitPairs(operations);
+export function extractKeys(operations: readonly OperationWithVerb[]): readonly KeyedOperation[] {
+  if (operations.some(({ recorded }) => recorded.key !== undefined)) return operations.map(withKeyField);
+  const definitePair = operations.find(mustBePair);
+  const nonPair = operations.find((operation) => !canBePair(operation));
+  if (definitePair !== undefined && nonPair === undefined) return splitPairs(operations);
   // A read of a register that holds lists may be invoked with a list, but [key nil] always indicates a key.
-  if (certain !== undefined && other !== undefined && argumentPair(certain)?.[1] === null) {
-    const reason = `${other.recorded.name} names no key, but ${certain.recorded.name} of line ${certain.recorded.line} does: [key value]`;
-    throw new HistoryFormatError(other.recorded.line, reason);
+  if (definitePair !== undefined && nonPair !== undefined && argumentPair(definitePair)?.[1] === null) {
+    const reason = `${nonPair.recorded.name} names no key, but ${definitePair.recorded.name} of line ${definitePair.recorded.line} does: [key value]`;
+    throw new HistoryFormatError(nonPair.recorded.line, reason);
   }
-  return operations.map(withOwnKey);
+  return operations.map(withKeyField);
 }
 
-function withOwnKey({ recorded, verb }: VerbedOperation): KeyedOperation {
+function withKeyField({ recorded, verb }: OperationWithVerb): KeyedOperation {
   const { key, input, output } = recorded;
   return { recorded, verb, key, input, output };
 }
 
 /** The argument as [key value], if it has that shape. A cas may be written [key from to]. */
-function argumentPair({ recorded: { input }, verb }: VerbedOperation): readonly [CellValue, CellValue] | undefined {
+function argumentPair({ recorded: { input }, verb }: OperationWithVerb): readonly [CellValue, CellValue] | undefined {
   return verb === "cas" && isList(input) && input.length === 3 ? [input[0], input.slice(1)] : pairOf(input);
 }
 
-function canBePair(operation: VerbedOperation): boolean {
+function canBePair(operation: OperationWithVerb): boolean {
   const { verb } = operation;
   const pair = argumentPair(operation);
   if (pair === undefined || isList(pair[0])) return false;
@@ -59,14 +59,14 @@ function canBePair(operation: VerbedOperation): boolean {
   return verb !== "cas" || pairOf(pair[1]) !== undefined;
 }
 
-function mustBePair(operation: VerbedOperation): boolean {
+function mustBePair(operation: OperationWithVerb): boolean {
   const { verb } = operation;
   return (WITHOUT_ARGUMENT.has(verb) || verb === "cas" || verb === "txn") && canBePair(operation);
 }
 
 /** Splits arguments and results into key and value. Some tools invoke with [key nil], but return only the value. */
-function splitPairs(operations: readonly VerbedOperation[]): readonly KeyedOperation[] {
-  const results = operations.filter(({ recorded, verb }) => recorded.outcome === "ok" && RESULTS_COUNT.has(verb));
+function splitPairs(operations: readonly OperationWithVerb[]): readonly KeyedOperation[] {
+  const results = operations.filter(({ recorded, verb }) => recorded.outcome === "ok" && WITH_RESULT.has(verb));
   const mismatch = results.find((operation) => !hasPairOfKey(operation));
   if (mismatch !== undefined && results.some(hasPairOfKey)) {
     const { returnLine, line, name } = mismatch.recorded;
@@ -80,7 +80,7 @@ function splitPairs(operations: readonly VerbedOperation[]): readonly KeyedOpera
   });
 }
 
-function hasPairOfKey(operation: VerbedOperation): boolean {
+function hasPairOfKey(operation: OperationWithVerb): boolean {
   const result = pairOf(operation.recorded.output);
   return result !== undefined && JSON.stringify(result[0]) === JSON.stringify(argumentPair(operation)?.[0]);
 }

@@ -16,7 +16,11 @@ import type { KeyedOperation } from "./keys.ts";
 import { isList, pairOf, type Verb } from "./verbs.ts";
 
 /** Builds a model operation with the process and times of `operation`. `output` is unused if the outcome is unknown. */
-function timed<Input, Output>(operation: RecordedOperation, input: Input, output: Output): Operation<Input, Output> {
+function toOperation<Input, Output>(
+  operation: RecordedOperation,
+  input: Input,
+  output: Output,
+): Operation<Input, Output> {
   const { process, invokedAt, returnedAt, revision } = operation;
   const returned = returnedAt === undefined ? undefined : { at: returnedAt, output, revision };
   return { process, input, invokedAt, returned };
@@ -27,11 +31,11 @@ export function registerOperation(operation: KeyedOperation): Operation<CasRegis
   const { recorded, verb, input, output } = operation;
   switch (verb) {
     case "read":
-      return timed(recorded, { kind: "read" }, output ?? null);
+      return toOperation(recorded, { kind: "read" }, output ?? null);
     case "write":
-      return timed(recorded, { kind: "write", value: input ?? null }, undefined);
+      return toOperation(recorded, { kind: "write", value: input ?? null }, undefined);
     case "cas":
-      return timed(recorded, { kind: "cas", ...fromTo(recorded, input) }, swapped(operation));
+      return toOperation(recorded, { kind: "cas", ...parseCasArgument(recorded, input) }, didSwap(operation));
     default:
       throw unsupportedOperation(recorded, verb);
   }
@@ -43,17 +47,21 @@ export function keyValueOperation(operation: KeyedOperation): Operation<KeyValue
   const key = keyText(operation);
   switch (verb) {
     case "read":
-      return timed(recorded, { kind: "get", key }, plainValue(output));
+      return toOperation(recorded, { kind: "get", key }, emptyToNull(output));
     case "write":
-      return timed(recorded, { kind: "put", key, value: plainValue(input) }, undefined);
+      return toOperation(recorded, { kind: "put", key, value: emptyToNull(input) }, undefined);
     case "append":
       if (typeof input !== "string") throw new HistoryFormatError(recorded.line, "an append to a key takes a string");
-      return timed(recorded, { kind: "append", key, value: input }, undefined);
+      return toOperation(recorded, { kind: "append", key, value: input }, undefined);
     case "delete":
-      return timed(recorded, { kind: "delete", key }, undefined);
+      return toOperation(recorded, { kind: "delete", key }, undefined);
     case "cas": {
-      const { from, to } = fromTo(recorded, input);
-      return timed(recorded, { kind: "cas", key, from: plainValue(from), to: plainValue(to) }, swapped(operation));
+      const { from, to } = parseCasArgument(recorded, input);
+      return toOperation(
+        recorded,
+        { kind: "cas", key, from: emptyToNull(from), to: emptyToNull(to) },
+        didSwap(operation),
+      );
     }
     default:
       throw unsupportedOperation(recorded, verb);
@@ -68,7 +76,7 @@ export function mutexOperation(operation: KeyedOperation): Operation<MutexInput,
 /** An operation on a mutex whose argument names the owner. */
 export function ownedMutexOperation({ recorded, verb, input }: KeyedOperation): Operation<MutexInput, undefined> {
   if (verb !== "acquire" && verb !== "release") throw unsupportedOperation(recorded, verb);
-  return timed(
+  return toOperation(
     recorded,
     input === undefined || input === null ? { kind: verb } : { kind: verb, owner: input },
     undefined,
@@ -86,12 +94,12 @@ export function counterOperation({
     if (recorded.outcome === "ok" && typeof output !== "number" && output !== null && output !== undefined) {
       throw new HistoryFormatError(recorded.returnLine ?? recorded.line, "a read of a counter must return a number");
     }
-    return timed(recorded, { kind: "read" }, Number(output ?? 0));
+    return toOperation(recorded, { kind: "read" }, Number(output ?? 0));
   }
   if (verb !== "add" && verb !== "increment" && verb !== "decrement") throw unsupportedOperation(recorded, verb);
   const by = verb === "add" ? input : (input ?? 1);
   if (typeof by !== "number") throw new HistoryFormatError(recorded.line, `${recorded.name} takes a number`);
-  return timed(recorded, { kind: "add", by: verb === "decrement" ? -by : by }, undefined);
+  return toOperation(recorded, { kind: "add", by: verb === "decrement" ? -by : by }, undefined);
 }
 
 /** An operation on a set. */
@@ -100,14 +108,14 @@ export function setOperation({ recorded, verb, input, output }: KeyedOperation):
     if (recorded.outcome === "ok" && !isList(output) && output !== null && output !== undefined) {
       throw new HistoryFormatError(recorded.returnLine ?? recorded.line, "a read of a set must return a list or a set");
     }
-    return timed(recorded, { kind: "read" }, output ?? []);
+    return toOperation(recorded, { kind: "read" }, output ?? []);
   }
   if (verb !== "add" && verb !== "remove" && verb !== "contains") throw unsupportedOperation(recorded, verb);
-  return timed(recorded, { kind: verb, element: input ?? null }, output);
+  return toOperation(recorded, { kind: verb, element: input ?? null }, output);
 }
 
 /** Expands a drain into one dequeue per returned value. Other operations are returned unchanged. */
-export function dequeuesOf(operation: KeyedOperation): readonly KeyedOperation[] {
+export function expandDrain(operation: KeyedOperation): readonly KeyedOperation[] {
   const { recorded, verb, output } = operation;
   if (verb !== "drain") return [operation];
   if (recorded.outcome === "ok" && isList(output)) {
@@ -118,9 +126,9 @@ export function dequeuesOf(operation: KeyedOperation): readonly KeyedOperation[]
 
 /** An operation on a queue. */
 export function queueOperation({ recorded, verb, input, output }: KeyedOperation): Operation<QueueInput, QueueOutput> {
-  if (verb === "dequeue") return timed(recorded, { kind: "dequeue" }, output);
+  if (verb === "dequeue") return toOperation(recorded, { kind: "dequeue" }, output);
   if (verb !== "enqueue") throw unsupportedOperation(recorded, verb);
-  return timed(recorded, { kind: "enqueue", value: input ?? null }, undefined);
+  return toOperation(recorded, { kind: "enqueue", value: input ?? null }, undefined);
 }
 
 /**
@@ -138,16 +146,16 @@ export function transactionOperation(operation: KeyedOperation): Operation<Trans
   if (key === undefined) throw new HistoryFormatError(recorded.line, `${recorded.name} names no key`);
   switch (verb) {
     case "read":
-      return timed(recorded, { steps: [{ kind: "read", key }] }, [output ?? null]);
+      return toOperation(recorded, { steps: [{ kind: "read", key }] }, [output ?? null]);
     case "write":
     case "append":
-      return timed(recorded, { steps: [{ kind: verb, key, value: input ?? null }] }, []);
+      return toOperation(recorded, { steps: [{ kind: verb, key, value: input ?? null }] }, []);
     case "delete":
-      return timed(recorded, { steps: [{ kind: "write", key, value: null }] }, []);
+      return toOperation(recorded, { steps: [{ kind: "write", key, value: null }] }, []);
     case "cas": {
       // Steps cannot express a failed comparison, so a failed compare-and-set becomes an empty transaction.
-      const step = { kind: "cas", key, ...fromTo(recorded, input) } as const;
-      return timed(recorded, { steps: output === false ? [] : [step] }, []);
+      const step = { kind: "cas", key, ...parseCasArgument(recorded, input) } as const;
+      return toOperation(recorded, { steps: output === false ? [] : [step] }, []);
     }
     default:
       throw unsupportedOperation(recorded, verb);
@@ -156,7 +164,7 @@ export function transactionOperation(operation: KeyedOperation): Operation<Trans
 
 function stepsOperation({ recorded, input, output }: KeyedOperation): Operation<TransactionInput, TransactionOutput> {
   const steps = stepsOf(input, recorded.line);
-  if (recorded.outcome !== "ok") return timed(recorded, { steps }, []);
+  if (recorded.outcome !== "ok") return toOperation(recorded, { steps }, []);
   const line = recorded.returnLine ?? recorded.line;
   const results = isList(output) ? output : [];
   const outputs = steps.map((step, index) => {
@@ -167,7 +175,7 @@ function stepsOperation({ recorded, input, output }: KeyedOperation): Operation<
     }
     return result[2] ?? null;
   });
-  return timed(recorded, { steps }, outputs);
+  return toOperation(recorded, { steps }, outputs);
 }
 
 const STEP_KINDS: ReadonlyMap<string, TransactionStep["kind"]> = new Map([
@@ -201,7 +209,10 @@ function stepsOf(input: CellValue, line: number): readonly TransactionStep[] {
 }
 
 /** Parses the argument of a compare-and-set: [from to], or an object with `from` and `to`. */
-function fromTo({ line }: RecordedOperation, input: CellValue): { readonly from: CellValue; readonly to: CellValue } {
+function parseCasArgument(
+  { line }: RecordedOperation,
+  input: CellValue,
+): { readonly from: CellValue; readonly to: CellValue } {
   const pair = pairOf(input);
   if (pair === undefined)
     throw new HistoryFormatError(line, "a cas takes [from to], or [key from to] if all operations have [key value]");
@@ -212,7 +223,7 @@ function fromTo({ line }: RecordedOperation, input: CellValue): { readonly from:
 }
 
 /** Whether a compare-and-set succeeded. An output of false means that the comparison failed. */
-function swapped({ recorded, output }: KeyedOperation): boolean {
+function didSwap({ recorded, output }: KeyedOperation): boolean {
   return recorded.outcome === "ok" && output !== false;
 }
 
@@ -222,7 +233,7 @@ function keyText({ recorded, key }: KeyedOperation): string {
 }
 
 /** Normalizes a missing value and the empty string to nil, because tools differ in how they report an absent key. */
-function plainValue(value: CellValue): CellValue {
+function emptyToNull(value: CellValue): CellValue {
   return value === "" || value === undefined ? null : value;
 }
 

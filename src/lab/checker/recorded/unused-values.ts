@@ -33,7 +33,7 @@ export function unusedValues(
   for (const operation of successful) {
     if (OBSERVERS.has(operation.verb)) checkArgument(operation, warnings);
     // In a trace, the result of a write is only display text for the viewer.
-    else if (format !== "trace" && !isResultRead(operation, model)) warnOfResult(operation, warnings);
+    else if (format !== "trace" && !isResultAccountedFor(operation, model)) warnOfResult(operation, warnings);
   }
   return warnings.list();
 }
@@ -49,7 +49,7 @@ function checkArgument({ recorded: { name, line }, input, output }: KeyedOperati
 }
 
 /** Whether the model reads the result, or the result only confirms that the operation succeeded. */
-function isResultRead({ recorded, verb, input, output }: KeyedOperation, model: ModelName): boolean {
+function isResultAccountedFor({ recorded, verb, input, output }: KeyedOperation, model: ModelName): boolean {
   if (verb === "txn" || output === null || output === undefined || output === true) return true;
   if (output === false && (model === "set" || (verb === "cas" && model !== "transactions"))) return true;
   if (verb === "contains") return false;
@@ -67,8 +67,8 @@ function warnOfResult({ recorded, verb, output }: KeyedOperation, warnings: Warn
     );
     return;
   }
-  const reading = verb === "contains" ? "only true and false are checked" : "it counts as successful";
-  warnings.add("result", returnLine, () => `ignoring the result ${describeValue(output)} of ${name}: ${reading}`);
+  const consequence = verb === "contains" ? "only true and false are checked" : "it counts as successful";
+  warnings.add("result", returnLine, () => `ignoring the result ${describeValue(output)} of ${name}: ${consequence}`);
 }
 
 function isSame(left: CellValue, right: CellValue): boolean {

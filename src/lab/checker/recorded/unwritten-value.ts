@@ -4,7 +4,7 @@ import type { CellValue } from "../models/cell-value.ts";
 import type { KeyedOperation } from "./keys.ts";
 import { isList, type ModelName } from "./verbs.ts";
 
-const OF_PLAIN_VALUES: readonly ModelName[] = ["register", "cas-register", "key-value"];
+const SCALAR_MODELS: readonly ModelName[] = ["register", "cas-register", "key-value"];
 
 /**
  * "no operation ever wrote 7"; undefined unless that is certain. Failed writes count as writes here, and so does every
@@ -17,7 +17,7 @@ export function unwrittenValue(
 ): string | undefined {
   const read = all.find(({ recorded }) => recorded === blocked);
   const value = read?.output;
-  if (!OF_PLAIN_VALUES.includes(model) || read?.verb !== "read") return undefined;
+  if (!SCALAR_MODELS.includes(model) || read?.verb !== "read") return undefined;
   if ((typeof value !== "string" && typeof value !== "number") || value === "") return undefined;
   const mentions = (other: CellValue): boolean =>
     isList(other) ? other.some(mentions) : String(other) === String(value);

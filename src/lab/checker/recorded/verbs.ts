@@ -74,7 +74,7 @@ const VERBS: ReadonlyMap<string, Verb> = new Map([
   ["transaction", "txn"],
 ]);
 
-const KNOWN_TO: Readonly<Record<ModelName, readonly Verb[]>> = {
+const SUPPORTED_VERBS: Readonly<Record<ModelName, readonly Verb[]>> = {
   register: ["read", "write"],
   "cas-register": ["read", "write", "cas"],
   "key-value": ["read", "write", "cas", "append", "delete"],
@@ -88,23 +88,23 @@ const KNOWN_TO: Readonly<Record<ModelName, readonly Verb[]>> = {
 };
 
 /** A recorded operation and its canonical name. */
-export interface VerbedOperation {
+export interface OperationWithVerb {
   readonly recorded: RecordedOperation;
   readonly verb: Verb;
 }
 
 /** Normalizes case and punctuation, so that `:compare-and-set` and `compareAndSet` are equal. */
-function plainName(name: string): string {
+function normalizeName(name: string): string {
   return name.toLowerCase().replaceAll(/[^a-z]/g, "");
 }
 
 /** The verb of an operation with this name and argument; undefined if no model knows it. */
 export function verbOf(name: string, input: CellValue): Verb | undefined {
-  return isStepList(input) ? "txn" : (VERBS.get(name) ?? VERBS.get(plainName(name)));
+  return isStepList(input) ? "txn" : (VERBS.get(name) ?? VERBS.get(normalizeName(name)));
 }
 
 /** Gives every operation its verb. Throws HistoryFormatError for a name that no model knows. */
-export function verbsOf(operations: readonly RecordedOperation[]): readonly VerbedOperation[] {
+export function resolveVerbs(operations: readonly RecordedOperation[]): readonly OperationWithVerb[] {
   return operations.map((recorded) => {
     const verb = verbOf(recorded.name, recorded.input);
     if (verb !== undefined) return { recorded, verb };
@@ -114,13 +114,13 @@ export function verbsOf(operations: readonly RecordedOperation[]): readonly Verb
 }
 
 /** Throws HistoryFormatError naming the first operation that a model does not know. */
-export function requireKnown(operations: readonly VerbedOperation[], model: ModelName): void {
-  const mismatch = operations.find(({ verb }) => !KNOWN_TO[model].includes(verb));
+export function requireSupported(operations: readonly OperationWithVerb[], model: ModelName): void {
+  const mismatch = operations.find(({ verb }) => !SUPPORTED_VERBS[model].includes(verb));
   if (mismatch === undefined) return;
   const { line, name } = mismatch.recorded;
   throw new HistoryFormatError(
     line,
-    `operation ${excerpt(name)} is not supported by model ${model}; supported: ${KNOWN_TO[model].join(", ")}`,
+    `operation ${excerpt(name)} is not supported by model ${model}; supported: ${SUPPORTED_VERBS[model].join(", ")}`,
   );
 }
 

@@ -64,13 +64,13 @@ export function pictureOf(
 /** Places the operations around the blocked one. */
 export function placementOf(violation: Pick<RecordedViolation, "operations" | "prefix" | "blocked">): Placement {
   const { prefix, blocked } = violation;
-  const shown = around(violation, OPERATIONS_MAX);
-  const columnOf = columns(shown.map(({ operation }) => operation));
+  const shown = operationsNearBlocked(violation, OPERATIONS_MAX);
+  const columnOf = columnsByTime(shown.map(({ operation }) => operation));
   const order = prefix.map(({ operation, description, state }, index) => {
     return { operation, step: { place: index + 1, process: operation.process, description, state } };
   });
-  const places = new Map(order.map(({ operation, step }) => [operation, step.place]));
-  const { rows, rowOf } = rowsOf(
+  const positions = new Map(order.map(({ operation, step }) => [operation, step.place]));
+  const { rows, rowOf } = assignRows(
     shown.map(({ operation }) => operation),
     columnOf,
   );
@@ -82,7 +82,7 @@ export function placementOf(violation: Pick<RecordedViolation, "operations" | "p
       row: rowOf.get(operation) ?? 0,
       from: columnOf.get(invokedAt) ?? 0,
       to: returnedAt === undefined ? undefined : columnOf.get(returnedAt),
-      place: places.get(operation),
+      place: positions.get(operation),
       lines: returnLine === undefined || returnLine === line ? [line] : [line, returnLine],
       isBlocked: operation === blocked,
     };
@@ -101,7 +101,7 @@ export function placementOf(violation: Pick<RecordedViolation, "operations" | "p
  * Selects the blocked operation and its neighbours, in call order. Up to a quarter of the limit goes to operations that
  * were called after it returned.
  */
-function around(
+function operationsNearBlocked(
   { operations, blocked }: Pick<RecordedViolation, "operations" | "blocked">,
   operationsMax: number,
 ): RecordedViolation["operations"] {
@@ -120,7 +120,7 @@ function around(
 }
 
 /** A column for every time at which something begins or ends. */
-function columns(operations: readonly RecordedOperation[]): ReadonlyMap<number, number> {
+function columnsByTime(operations: readonly RecordedOperation[]): ReadonlyMap<number, number> {
   const times = operations.flatMap(({ invokedAt, returnedAt }) =>
     returnedAt === undefined ? [invokedAt] : [invokedAt, returnedAt],
   );
@@ -131,7 +131,7 @@ function columns(operations: readonly RecordedOperation[]): ReadonlyMap<number, 
  * Assigns each operation to the first free row of its process, so that no two overlap. Operations that never return are
  * assigned last.
  */
-function rowsOf(
+function assignRows(
   operations: readonly RecordedOperation[],
   columnOf: ReadonlyMap<number, number>,
 ): { readonly rows: readonly string[]; readonly rowOf: ReadonlyMap<RecordedOperation, number> } {

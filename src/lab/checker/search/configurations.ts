@@ -108,7 +108,7 @@ export class ConfigurationSet {
     const mask = this.#slots.length - 1;
     let slot = hash & mask;
     for (let offset = this.#slots[slot] ?? 0; offset !== 0; offset = this.#slots[slot] ?? 0) {
-      if (this.#isRecord(offset - 1, length, hash)) return false;
+      if (this.#recordMatchesKey(offset - 1, length, hash)) return false;
       slot = (slot + 1) & mask;
     }
     this.#slots[slot] = this.#append(length, hash) + 1;
@@ -134,7 +134,7 @@ export class ConfigurationSet {
     return length;
   }
 
-  #isRecord(offset: number, length: number, hash: number): boolean {
+  #recordMatchesKey(offset: number, length: number, hash: number): boolean {
     const records = this.#records;
     if (records[offset] !== length || records[offset + 1] !== hash) return false;
     for (let index = 0; index < length; index++) {

@@ -3,11 +3,11 @@
 // empty text is hopeless.
 
 import type { Machine, StateGrowth } from "../model.ts";
-import { byCall, Chains } from "./demand.ts";
+import { Chains, inCallOrder } from "./demand.ts";
 import { END, type EntryList } from "./entry-list.ts";
 
 /** The number of entries that are examined after each choice. */
-const ASKED = 64;
+const LOOKAHEAD_ENTRIES = 64;
 
 /** Tracks the states that unplaced operations need. Operations that return after `end` are ignored. */
 export class GrowingDemand {
@@ -16,7 +16,7 @@ export class GrowingDemand {
   /** The state that each operation needs; END for none. */
   readonly #needed: Int32Array;
   /** For each state, the unplaced operations that write it directly. */
-  readonly #makes: Chains;
+  readonly #producers: Chains;
 
   constructor(
     entries: EntryList,
@@ -28,28 +28,32 @@ export class GrowingDemand {
       const isNeeded = operation < entries.closedCount && entries.returnOf(operation) <= end;
       return isNeeded ? (machine.needs?.(index) ?? END) : END;
     });
-    const made = Array.from(entries.historyIndex, (index) => {
+    const produced = Array.from(entries.historyIndex, (index) => {
       const state = machine.makes?.(index) ?? END;
       return state === END ? [] : [state];
     });
-    this.#makes = new Chains(made, byCall(entries));
+    this.#producers = new Chains(produced, inCallOrder(entries));
   }
 
   /** Notes that an operation has taken effect. */
   remove(operation: number): void {
-    this.#makes.remove(operation);
+    this.#producers.remove(operation);
   }
 
   /** Undoes the most recent `remove`. */
   restore(operation: number): void {
-    this.#makes.restore(operation);
+    this.#producers.restore(operation);
   }
 
   /** Whether one of the next operations needs a value that is unreachable from `state`. */
   isHopeless(state: number): boolean {
     const { event } = this.#entries;
     let entry = this.#entries.first();
-    for (let asked = 0; entry !== END && asked < ASKED; asked++, entry = this.#entries.after(entry)) {
+    for (
+      let examined = 0;
+      entry !== END && examined < LOOKAHEAD_ENTRIES;
+      examined++, entry = this.#entries.after(entry)
+    ) {
       const operation = event[entry] ?? 0;
       const needed = operation < 0 ? END : (this.#needed[operation] ?? END);
       if (needed === END) continue;
@@ -61,9 +65,9 @@ export class GrowingDemand {
   /** Whether some operation can still write a state that grows into `needed`, before `operation` returns. */
   #canBeRewritten(operation: number, needed: number): boolean {
     const end = this.#entries.returnPositionOf(operation);
-    return this.#growth.beginningsOf(needed).some((beginning) => {
-      const maker = this.#makes.first(beginning);
-      return maker !== END && this.#entries.callPositionOf(maker) < end;
+    return this.#growth.beginningsOf(needed).some((prefix) => {
+      const producer = this.#producers.first(prefix);
+      return producer !== END && this.#entries.callPositionOf(producer) < end;
     });
   }
 }

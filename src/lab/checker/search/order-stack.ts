@@ -4,7 +4,7 @@
 export type OperationOrder = Int32Array;
 
 /** The key of an operation that takes effect at its own position in the stack. */
-const PLAIN = -1;
+const NOT_ABSORBED = -1;
 
 /**
  * Holds operations in the order in which the search placed them. An operation that is placed with `pushAbsorbed` takes
@@ -12,7 +12,7 @@ const PLAIN = -1;
  */
 export class OrderStack {
   readonly #operations: Int32Array;
-  /** For each stack entry, PLAIN or the sort key of an absorbed operation. */
+  /** For each stack entry, NOT_ABSORBED or the sort key of an absorbed operation. */
   readonly #keys: Int32Array;
   #depth = 0;
   /** For each operation, its sort key if it is absorbed, and 0 otherwise. */
@@ -45,7 +45,7 @@ export class OrderStack {
   /** Places an operation that takes effect now. */
   push(operation: number): void {
     this.#operations[this.#depth] = operation;
-    this.#keys[this.#depth] = PLAIN;
+    this.#keys[this.#depth] = NOT_ABSORBED;
     this.#depth += 1;
   }
 
@@ -89,28 +89,28 @@ export class OrderStack {
 
   /** Returns the placed operations in the order in which they take effect. */
   order(): OperationOrder {
-    return orderOf(this.#operations.subarray(0, this.#depth), this.#keys);
+    return sortByKey(this.#operations.subarray(0, this.#depth), this.#keys);
   }
 }
 
 /** Sorts by key with a counting sort. No key exceeds 3 * (length + 1). */
-function orderOf(operations: Int32Array, keys: Int32Array): OperationOrder {
+function sortByKey(operations: Int32Array, keys: Int32Array): OperationOrder {
   const keyAt = (depth: number): number => {
-    const key = keys[depth] ?? PLAIN;
-    return key === PLAIN ? 3 * depth + 3 : key;
+    const key = keys[depth] ?? NOT_ABSORBED;
+    return key === NOT_ABSORBED ? 3 * depth + 3 : key;
   };
-  const begins = new Int32Array(3 * operations.length + 5);
+  const offsets = new Int32Array(3 * operations.length + 5);
   operations.forEach((_, depth) => {
     const after = keyAt(depth) + 1;
-    begins[after] = (begins[after] ?? 0) + 1;
+    offsets[after] = (offsets[after] ?? 0) + 1;
   });
-  for (let key = 1; key < begins.length; key++) begins[key] = (begins[key] ?? 0) + (begins[key - 1] ?? 0);
+  for (let key = 1; key < offsets.length; key++) offsets[key] = (offsets[key] ?? 0) + (offsets[key - 1] ?? 0);
   const sorted = new Int32Array(operations.length);
   operations.forEach((operation, depth) => {
     const key = keyAt(depth);
-    const place = begins[key] ?? 0;
-    sorted[place] = operation;
-    begins[key] = place + 1;
+    const index = offsets[key] ?? 0;
+    sorted[index] = operation;
+    offsets[key] = index + 1;
   });
   return sorted;
 }

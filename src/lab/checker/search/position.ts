@@ -32,7 +32,7 @@ export class Position {
   readonly order: OrderStack;
   readonly seen: ConfigurationSet;
   readonly #demand: Demand | GrowingDemand;
-  readonly #isHopeful: ((state: number) => boolean) | undefined;
+  readonly #isViable: ((state: number) => boolean) | undefined;
   state: number;
   /** Calls of the machine's step function. */
   steps = 0;
@@ -62,7 +62,7 @@ export class Position {
       growth === undefined
         ? new Demand(this.entries, { machine, end, isAbsorbed: (operation) => this.order.isAbsorbed(operation) })
         : new GrowingDemand(this.entries, { machine, growth, end });
-    this.#isHopeful = machine.outlook?.(timesOf(this.entries, end));
+    this.#isViable = machine.outlook?.(timesOf(this.entries, end));
     this.state = machine.initialState;
   }
 
@@ -80,17 +80,18 @@ export class Position {
   /** Whether, in the initial state, some operation needs a state that can't be produced in time. */
   isHopelessFromStart(): boolean {
     const demand = this.#demand;
-    if (this.#isHopeful?.(this.state) === false) return true;
+    if (this.#isViable?.(this.state) === false) return true;
     return demand instanceof Demand ? demand.isHopelessFrom(this.state) : demand.isHopeless(this.state);
   }
 
   /**
-   * Whether some operation can no longer succeed, now that `left` is no longer the state, or has one producer fewer.
+   * Whether some operation can no longer succeed, now that `lostState` is no longer the state, or has one producer
+   * fewer.
    */
-  isHopelessWithout(left: number): boolean {
+  isHopelessWithout(lostState: number): boolean {
     const demand = this.#demand;
-    if (this.#isHopeful?.(this.state) === false) return true;
-    return demand instanceof Demand ? demand.isHopelessWithout(left, this.state) : demand.isHopeless(this.state);
+    if (this.#isViable?.(this.state) === false) return true;
+    return demand instanceof Demand ? demand.isHopelessWithout(lostState, this.state) : demand.isHopeless(this.state);
   }
 
   /** Appends an operation to the order. The caller must update `state`. */
@@ -129,7 +130,7 @@ export class Position {
   }
 
   /** Backtracks to the given numbers of placed and absorbed operations. */
-  goBack({ depth, absorbedCount, state }: { depth: number; absorbedCount: number; state: number }): void {
+  backtrack({ depth, absorbedCount, state }: { depth: number; absorbedCount: number; state: number }): void {
     while (this.order.depth > depth) this.#unplace(this.order.pop());
     while (this.order.absorbedCount > absorbedCount) this.seen.unabsorb(this.order.unabsorb());
     this.state = state;

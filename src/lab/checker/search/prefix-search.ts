@@ -53,7 +53,7 @@ export class PrefixSearch {
    */
   #frames = new Int32Array(4096);
   #framesEnd = 0;
-  #nextQuestion = 0;
+  #nextStopCheck = 0;
 
   /** Searches the history up to and including the entry `end`. */
   constructor(
@@ -70,7 +70,7 @@ export class PrefixSearch {
   run(): PrefixResult {
     const end = this.#end;
     const position = this.#position;
-    if (position.isHopelessFromStart()) return this.#none();
+    if (position.isHopelessFromStart()) return this.#noOrder();
     for (;;) {
       const blocking = this.#settle();
       if (blocking === DONE || blocking > end) return { kind: "order", order: position.order.order(), ...this.#cost() };
@@ -78,8 +78,8 @@ export class PrefixSearch {
       const isNew = position.seen.add(position.state);
       this.#openFrame();
       if (isNew) this.#addChoices(blocking);
-      if (position.steps >= this.#nextQuestion && this.#mustStop()) return this.#stopped("time");
-      if (!this.#takeNextChoice()) return this.#none();
+      if (position.steps >= this.#nextStopCheck && this.#mustStop()) return this.#stopped("time");
+      if (!this.#takeNextChoice()) return this.#noOrder();
       if (position.steps > this.#limits.stepsMax) return this.#stopped("steps");
     }
   }
@@ -111,7 +111,7 @@ export class PrefixSearch {
 
   #openFrame(): void {
     const { order, state } = this.#position;
-    if (this.#framesEnd + 4 > this.#frames.length) this.#frames = grown(this.#frames);
+    if (this.#framesEnd + 4 > this.#frames.length) this.#frames = doubleCapacity(this.#frames);
     this.#frames[this.#framesEnd] = this.#choicesEnd;
     this.#frames[this.#framesEnd + 1] = order.depth;
     this.#frames[this.#framesEnd + 2] = order.absorbedCount;
@@ -127,33 +127,33 @@ export class PrefixSearch {
     const { event } = this.#entries;
     const pruning = this.#pruning;
     const [absorbedBefore = 0, stateBefore = 0] = this.#frames.subarray(this.#framesEnd - 6, this.#framesEnd - 4);
-    const at: ChoicePoint = { blocking, stateBefore, absorbedBefore };
+    const point: ChoicePoint = { blocking, stateBefore, absorbedBefore };
     const forced = ~(event[blocking] ?? 0);
-    if (pruning.hasChoice(blocking)) this.#addOthers(forced, at);
+    if (pruning.hasChoice(blocking)) this.#addOthers(forced, point);
     const after = this.#position.step(forced);
-    if (after !== ILLEGAL && !pruning.isDominated(forced, after, at)) this.#addChoice(forced);
+    if (after !== ILLEGAL && !pruning.isDominated(forced, after, point)) this.#addChoice(forced);
     // If the operation leaves the state unchanged, placing it here is at least as good, because it may absorb others.
     if (this.#position.order.isAbsorbed(forced) && after !== this.#position.state) this.#addChoice(~forced);
   }
 
   /** Pushes the operations that may take effect before `forced`, the operation of the blocking return. */
-  #addOthers(forced: number, at: ChoicePoint): void {
+  #addOthers(forced: number, point: ChoicePoint): void {
     const { closedCount, event, openPosition, position } = this.#entries;
-    const { blocking } = at;
+    const { blocking } = point;
     const pruning = this.#pruning;
     const limit = position[blocking] ?? 0;
     const first = this.#entries.firstOpen();
     for (let row = first; row !== END && (openPosition[row] ?? 0) < limit; row = this.#entries.afterOpen(row)) {
-      if (pruning.isWorthTryingOpen(row, at)) this.#addChoice(closedCount + row);
+      if (pruning.isWorthTryingOpen(row, point)) this.#addChoice(closedCount + row);
     }
     for (let entry = this.#entries.first(); entry !== blocking; entry = this.#entries.after(entry)) {
       const operation = event[entry] ?? 0;
-      if (operation !== forced && pruning.isWorthTrying(operation, at)) this.#addChoice(operation);
+      if (operation !== forced && pruning.isWorthTrying(operation, point)) this.#addChoice(operation);
     }
   }
 
   #addChoice(operation: number): void {
-    if (this.#choicesEnd === this.#choices.length) this.#choices = grown(this.#choices);
+    if (this.#choicesEnd === this.#choices.length) this.#choices = doubleCapacity(this.#choices);
     this.#choices[this.#choicesEnd] = operation;
     this.#choicesEnd += 1;
   }
@@ -162,7 +162,7 @@ export class PrefixSearch {
   #takeNextChoice(): boolean {
     while (this.#framesEnd > 0) {
       const frame = this.#framesEnd - 4;
-      this.#goBackTo(frame);
+      this.#backtrackTo(frame);
       if (this.#choicesEnd > (this.#frames[frame] ?? 0)) {
         this.#choicesEnd -= 1;
         if (this.#choose(this.#choices[this.#choicesEnd] ?? 0)) return true;
@@ -173,8 +173,8 @@ export class PrefixSearch {
     return false;
   }
 
-  #goBackTo(frame: number): void {
-    this.#position.goBack({
+  #backtrackTo(frame: number): void {
+    this.#position.backtrack({
       depth: this.#frames[frame + 1] ?? 0,
       absorbedCount: this.#frames[frame + 2] ?? 0,
       state: this.#frames[frame + 3] ?? 0,
@@ -186,8 +186,8 @@ export class PrefixSearch {
     const position = this.#position;
     if (choice < 0) {
       position.placeAbsorbed(~choice);
-      const made = position.machine.makes?.(this.#entries.historyIndex[~choice] ?? 0) ?? ILLEGAL;
-      return made === ILLEGAL || made === position.state || !position.isHopelessWithout(made);
+      const produced = position.machine.makes?.(this.#entries.historyIndex[~choice] ?? 0) ?? ILLEGAL;
+      return produced === ILLEGAL || produced === position.state || !position.isHopelessWithout(produced);
     }
     const [before, after] = [position.state, position.step(choice)];
     if (position.isBlind[choice] === 1) position.absorbOverwritten(choice);
@@ -202,11 +202,11 @@ export class PrefixSearch {
   }
 
   #mustStop(): boolean {
-    this.#nextQuestion = this.#position.steps + STOP_INTERVAL;
+    this.#nextStopCheck = this.#position.steps + STOP_INTERVAL;
     return this.#limits.shouldStop?.(this.#position.steps) ?? false;
   }
 
-  #none(): PrefixResult {
+  #noOrder(): PrefixResult {
     return { kind: "none", ...this.#cost() };
   }
 
@@ -219,7 +219,7 @@ export class PrefixSearch {
   }
 }
 
-function grown(list: Int32Array<ArrayBuffer>): Int32Array<ArrayBuffer> {
+function doubleCapacity(list: Int32Array<ArrayBuffer>): Int32Array<ArrayBuffer> {
   const longer = new Int32Array(list.length * 2);
   longer.set(list);
   return longer;

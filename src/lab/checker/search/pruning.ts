@@ -18,17 +18,17 @@ export interface ChoicePoint {
 export class Pruning {
   readonly #position: Position;
   /** The earlier operation of unknown outcome with the same effect, by row; END where there is none. */
-  readonly #earlierTwin: Int32Array;
+  readonly #earlierEquivalent: Int32Array;
   /** The number of open operations whose effect depends on the state. Each may depend on any other operation. */
   readonly #openDependents: number;
 
-  readonly #dead: number;
+  readonly #deadState: number;
 
   constructor(position: Position) {
-    this.#dead = position.machine.deadState ?? ILLEGAL;
+    this.#deadState = position.machine.deadState ?? ILLEGAL;
     const { effect, isBlind, entries } = position;
     this.#position = position;
-    this.#earlierTwin = earlierTwins(effect.subarray(entries.closedCount));
+    this.#earlierEquivalent = earlierEquivalents(effect.subarray(entries.closedCount));
     this.#openDependents = isBlind.subarray(entries.closedCount).reduce((count, blind) => count + 1 - blind, 0);
   }
 
@@ -47,27 +47,30 @@ export class Pruning {
   }
 
   /** Whether to try a completed operation next, although it returns after the blocking return. */
-  isWorthTrying(operation: number, at: ChoicePoint): boolean {
+  isWorthTrying(operation: number, point: ChoicePoint): boolean {
     const { state, isBlind } = this.#position;
     const after = this.#position.step(operation);
     if (after === state) return this.#wouldOverwrite(operation);
-    if (after === ILLEGAL || after === this.#dead || this.isDominated(operation, after, at)) return false;
+    if (after === ILLEGAL || after === this.#deadState || this.isDominated(operation, after, point)) return false;
     if (isBlind[operation] !== 1) return true;
-    return !this.#hasEarlierTwin(operation, at.blocking) && this.#mayHelp({ operation, after, blocking: at.blocking });
+    return (
+      !this.#hasEarlierEquivalent(operation, point.blocking) &&
+      this.#mayHelp({ operation, after, blocking: point.blocking })
+    );
   }
 
   /** Whether to try an operation with an unknown outcome next. `row` is its index among the open operations. */
-  isWorthTryingOpen(row: number, at: ChoicePoint): boolean {
+  isWorthTryingOpen(row: number, point: ChoicePoint): boolean {
     const { state, isBlind, isRead, entries, seen } = this.#position;
     const operation = entries.closedCount + row;
-    const twin = this.#earlierTwin[row] ?? END;
-    if (isRead[operation] === 1 || (twin !== END && !seen.hasOpen(twin))) return false;
+    const equivalent = this.#earlierEquivalent[row] ?? END;
+    if (isRead[operation] === 1 || (equivalent !== END && !seen.hasOpen(equivalent))) return false;
     const after = this.#position.step(operation);
     // An operation that leaves the state unchanged is useful only if it absorbs another operation.
     if (after === state) return this.#wouldOverwrite(operation);
-    if (after === ILLEGAL || after === this.#dead || this.isDominated(operation, after, at)) return false;
-    if (isBlind[operation] === 1 && this.#hasEarlierTwin(operation, at.blocking)) return false;
-    return this.#mayHelp({ operation, after, blocking: at.blocking });
+    if (after === ILLEGAL || after === this.#deadState || this.isDominated(operation, after, point)) return false;
+    if (isBlind[operation] === 1 && this.#hasEarlierEquivalent(operation, point.blocking)) return false;
+    return this.#mayHelp({ operation, after, blocking: point.blocking });
   }
 
   /**
@@ -85,7 +88,7 @@ export class Pruning {
    * Whether another pending blind write has the same effect and an earlier return. The search should place that write
    * first: doing so absorbs `operation`, which returns later and therefore stays available for longer.
    */
-  #hasEarlierTwin(operation: number, blocking: number): boolean {
+  #hasEarlierEquivalent(operation: number, blocking: number): boolean {
     const { entries, effect, isBlind } = this.#position;
     const { event } = entries;
     const wanted = effect[operation];
@@ -109,8 +112,8 @@ export class Pruning {
       const isLast = entry === blocking;
       const next = isLast ? ~(event[entry] ?? 0) : (event[entry] ?? 0);
       if (next !== operation && isBlind[next] !== 1) {
-        const withIt = position.stepFrom(after, next);
-        if (withIt !== ILLEGAL && withIt !== this.#dead) return true;
+        const nextState = position.stepFrom(after, next);
+        if (nextState !== ILLEGAL && nextState !== this.#deadState) return true;
       }
       if (isLast) return false;
     }
@@ -134,11 +137,11 @@ export class Pruning {
   }
 }
 
-function earlierTwins(effects: Int32Array): Int32Array {
+function earlierEquivalents(effects: Int32Array): Int32Array {
   const latest = new Map<number, number>();
   return effects.map((effect, row) => {
-    const twin = latest.get(effect) ?? END;
+    const equivalent = latest.get(effect) ?? END;
     latest.set(effect, row);
-    return twin;
+    return equivalent;
   });
 }

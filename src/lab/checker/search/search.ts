@@ -107,7 +107,7 @@ function firstFailure(
   }
   const blocking = returns[failed] ?? 0;
   const blocked = ~(entries.event[blocking] ?? 0);
-  const prefix = extended(statesAlong(order, entries, machine), { entries, machine, blocking });
+  const prefix = extendOrder(statesAlong(order, entries, machine), { entries, machine, blocking });
   return { prefix, blocked: entries.historyIndex[blocked] ?? 0 };
 }
 
@@ -124,7 +124,7 @@ function statesAlong(order: OperationOrder, { historyIndex }: EntryList, machine
  * Extends an order with any other legal operations that were called before the blocking return. The search itself
  * places only the operations that it needs.
  */
-function extended(
+function extendOrder(
   order: readonly PlacedOperation[],
   { entries, machine, blocking }: { readonly entries: EntryList; readonly machine: Machine; readonly blocking: number },
 ): readonly PlacedOperation[] {

@@ -6,7 +6,7 @@ import type { MachineDisk, MemoryEngines } from "../../simulator/index.ts";
 /** The WAL segment size. The default of 16 MiB would be allocated twice for each member of each run. */
 export const SEGMENT_BYTES = 64 * 1024;
 
-interface LogPace {
+interface LogTiming {
   readonly clock: Clock;
   /** Calls `done` when a sync has ended. */
   readonly sync: (done: () => void) => void;
@@ -32,7 +32,7 @@ export function withMaintenance(engines: MemoryEngines, storeBytes: () => number
 export function steppedLogDisk(
   disk: MachineDisk,
   events: LogDiskEvents,
-  { clock, sync, appendsNow }: LogPace,
+  { clock, sync, appendsNow }: LogTiming,
 ): LogDisk {
   let inFlight = 0;
   const finishLater = (finish: (ms: number) => void): void => {

@@ -11,8 +11,8 @@ import { SEGMENT_BYTES, steppedLogDisk, withMaintenance } from "./log-disk.ts";
 import type { OpaqueFile, VirtualFiles } from "./virtual-files.ts";
 
 /** The speed of a disk, in ms. */
-export interface DiskPace {
-  readonly drawSyncMs: (random: Prng) => number;
+export interface DiskTiming {
+  readonly randomSyncMs: (random: Prng) => number;
   /** The interval at which the commits of the store become durable. */
   readonly flushMs: number;
   readonly openingMsMax: number;
@@ -38,18 +38,18 @@ const DELAY_STEP_MS = 50;
 const HEADER_BYTES = 64;
 
 /**
- * Returns the process's file system. `changed` is called after each modification and may crash the machine, which
+ * Returns the process's file system. `onChange` is called after each modification and may crash the machine, which
  * simulates a crash between two synchronous calls: the call throws, and errors from a dead process are ignored.
  */
 export function mountFiles(
   disk: VirtualFiles,
   incarnation: Incarnation,
-  changed?: (change: FileChange) => void,
+  onChange?: (change: FileChange) => void,
 ): FileSystem {
   const perform = (change: FileChange, act: () => void): void => {
     requireAlive(incarnation);
     act();
-    changed?.(change);
+    onChange?.(change);
     requireAlive(incarnation);
   };
   return {
@@ -79,7 +79,7 @@ export function mountFiles(
 }
 
 interface StorageOptions extends Pick<StorageAdapters, "scheduler"> {
-  readonly pace: DiskPace;
+  readonly pace: DiskTiming;
   /** See withMaintenance. */
   readonly storeBytes: () => number;
 }
@@ -106,7 +106,7 @@ export function mountStorage(
     segmentBytes: SEGMENT_BYTES,
     requireFreeSpace: (directory) => disk.requireSpace(directory),
     async replaceFile(file, text) {
-      await sleep(incarnation, pace.drawSyncMs(random));
+      await sleep(incarnation, pace.randomSyncMs(random));
       requireAlive(incarnation);
       disk.write(file, text);
       for (const synced of [file, path.dirname(file)]) disk.sync(synced);
@@ -114,7 +114,7 @@ export function mountStorage(
     openLog(directory) {
       requireAlive(incarnation);
       const { segments } = disk.openOpaque(path.join(directory, "segments"), LogFile);
-      const sync = (done: () => void): unknown => incarnation.after(pace.drawSyncMs(random), () => delay(done));
+      const sync = (done: () => void): unknown => incarnation.after(pace.randomSyncMs(random), () => delay(done));
       return {
         list: () => segments.files.list(),
         read: (name) => segments.files.read(name),
@@ -138,11 +138,11 @@ export function mountStorage(
       if (store.owner !== identity.memberId) throw new IncompatibleError(`${directory} belongs to another member`);
       const { engines } = store;
       const flushing = incarnation.every(pace.flushMs, () => {
-        if (!condition.storeHangs) engines.flushing()();
+        if (!condition.storeHangs) engines.prepareFlush()();
       });
       const close = async (): Promise<void> => {
         flushing.cancel();
-        if (!incarnation.isDead) engines.flushing()();
+        if (!incarnation.isDead) engines.prepareFlush()();
       };
       return { ...withMaintenance(engines, storeBytes), close };
     },
@@ -207,7 +207,7 @@ class StoreFile implements OpaqueFile {
   }
 
   crash(random: Prng, { isPowerLost }: { readonly isPowerLost: boolean }): void {
-    if (isPowerLost) this.engines = this.engines.crashed(random);
+    if (isPowerLost) this.engines = this.engines.afterPowerLoss(random);
   }
 }
 

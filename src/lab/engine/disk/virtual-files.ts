@@ -8,7 +8,7 @@ import type { FileSystem } from "../../../db/adapters/files/index.ts";
 
 /** A file that implements its own crash model: a WAL or a store. */
 export interface OpaqueFile {
-  crash(random: Prng, fate: { readonly isPowerLost: boolean }): void;
+  crash(random: Prng, options: { readonly isPowerLost: boolean }): void;
   /** Returns an independent copy that includes unsynced writes. */
   copy(): OpaqueFile;
   /** True while the corresponding real files would not exist yet. Directory listings then omit this file. */
@@ -46,7 +46,7 @@ export class VirtualFiles implements SmallFiles {
   isTight = false;
   readonly #root = new Directory();
   /** The directories that have been assigned an inode number, which is their index here. */
-  readonly #numbered: Directory[] = [];
+  readonly #directoriesByInode: Directory[] = [];
   /** The directory changes that are not yet durable, oldest first. Each group of links is atomic. */
   #journal: (readonly Link[])[] = [];
 
@@ -61,8 +61,8 @@ export class VirtualFiles implements SmallFiles {
 
   inodeOf(directory: string): string {
     const inode = this.#require(directory, Directory);
-    if (!this.#numbered.includes(inode)) this.#numbered.push(inode);
-    return `${this.#numbered.indexOf(inode)}`;
+    if (!this.#directoriesByInode.includes(inode)) this.#directoriesByInode.push(inode);
+    return `${this.#directoriesByInode.indexOf(inode)}`;
   }
 
   read(file: string): string {
@@ -76,36 +76,36 @@ export class VirtualFiles implements SmallFiles {
 
   write(file: string, text: string): void {
     this.requireSpace(file);
-    if (!this.exists(file)) this.#change([this.#link(file, new TextFile())]);
+    if (!this.exists(file)) this.#applyLinks([this.#link(file, new TextFile())]);
     this.#require(file, TextFile).text = text;
   }
 
   sync(file: string): void {
     const inode = this.#find(file);
     if (inode instanceof TextFile) inode.syncedText = inode.text;
-    else this.#syncNames(this.#require(file, Directory));
+    else this.#syncDirectory(this.#require(file, Directory));
   }
 
   rename(from: string, to: string): void {
     const [source, target] = [this.#find(from), this.#find(to)];
     if (source === undefined) throw systemError("ENOENT", from);
     if (target instanceof Directory && target.entries.size > 0) throw systemError("ENOTEMPTY", to);
-    this.#change([this.#link(from, undefined), this.#link(to, source)]);
+    this.#applyLinks([this.#link(from, undefined), this.#link(to, source)]);
   }
 
   /** Also removes a directory, with all its files. */
   remove(file: string): void {
     if (!this.exists(file)) throw systemError("ENOENT", file);
-    this.#change([this.#link(file, undefined)]);
+    this.#applyLinks([this.#link(file, undefined)]);
   }
 
   makeDirectory(directory: string): void {
-    this.#provide(directory, () => new Directory());
+    this.#createIfMissing(directory, () => new Directory());
   }
 
   /** Returns the file at a path. If there is none, it creates one durably. */
   openOpaque<File extends OpaqueFile>(file: string, Kind: new () => File): File {
-    this.#provide(file, () => new Kind());
+    this.#createIfMissing(file, () => new Kind());
     return this.#require(file, Kind);
   }
 
@@ -115,13 +115,13 @@ export class VirtualFiles implements SmallFiles {
    */
   unmount(directory: string): () => void {
     const volume = this.#require(directory, Directory);
-    const place = (inode: Directory): void => {
+    const mount = (inode: Directory): void => {
       const link = this.#link(directory, inode);
       for (const entries of [link.directory.entries, link.directory.syncedEntries]) applyTo(entries, link);
     };
     volume.mountPoint ??= new Directory();
-    place(volume.mountPoint);
-    return () => place(volume);
+    mount(volume.mountPoint);
+    return () => mount(volume);
   }
 
   /** A snapshot of the volume: everything written so far, synced or not. */
@@ -142,10 +142,10 @@ export class VirtualFiles implements SmallFiles {
     return isPowerLost;
   }
 
-  #provide(file: string, create: () => Inode): void {
+  #createIfMissing(file: string, create: () => Inode): void {
     if (this.exists(file)) return;
     this.makeDirectory(path.dirname(file));
-    this.#change([this.#link(file, create())]);
+    this.#applyLinks([this.#link(file, create())]);
     this.sync(path.dirname(file));
   }
 
@@ -153,13 +153,13 @@ export class VirtualFiles implements SmallFiles {
     return { directory: this.#require(path.dirname(file), Directory), name: path.basename(file), inode };
   }
 
-  #change(links: readonly Link[]): void {
+  #applyLinks(links: readonly Link[]): void {
     for (const link of links) applyTo(link.directory.entries, link);
     this.#journal.push(links);
   }
 
   /** Persists a directory's changes. A rename between directories also persists the earlier changes of both. */
-  #syncNames(synced: Directory): void {
+  #syncDirectory(synced: Directory): void {
     const directories = new Set([synced]);
     const due: (readonly Link[])[] = [];
     for (const links of this.#journal.toReversed()) {
@@ -209,13 +209,13 @@ function makeDurable(changes: readonly (readonly Link[])[]): void {
   for (const link of changes.flat()) applyTo(link.directory.syncedEntries, link);
 }
 
-function crashInode(inode: Inode, random: Prng, fate: { readonly isPowerLost: boolean }): void {
+function crashInode(inode: Inode, random: Prng, options: { readonly isPowerLost: boolean }): void {
   if (inode instanceof Directory) {
-    if (fate.isPowerLost) inode.entries = new Map(inode.syncedEntries);
-    for (const child of inode.entries.values()) crashInode(child, random, fate);
+    if (options.isPowerLost) inode.entries = new Map(inode.syncedEntries);
+    for (const child of inode.entries.values()) crashInode(child, random, options);
   } else if (!(inode instanceof TextFile)) {
-    inode.crash(random, fate);
-  } else if (fate.isPowerLost && inode.text !== inode.syncedText) {
+    inode.crash(random, options);
+  } else if (options.isPowerLost && inode.text !== inode.syncedText) {
     const torn = inode.text.slice(0, random.integer({ from: 0, to: inode.text.length }));
     inode.text = random.pick([inode.syncedText, torn, inode.text]);
     inode.syncedText = inode.text;

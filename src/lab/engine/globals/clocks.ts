@@ -7,16 +7,16 @@ const NS_PER_SECOND = 1_000_000_000;
 export function replaceClocks(patches: Patches): void {
   for (const owner of new Set([performance, process.getBuiltinModule("node:perf_hooks").performance])) {
     const { timeOrigin } = owner;
-    patches.inIncarnations(owner, "now", (incarnation) => incarnation.now());
+    patches.replaceInSimulation(owner, "now", (incarnation) => incarnation.now());
     patches.define(owner, "timeOrigin", { get: () => (currentIncarnation() === undefined ? timeOrigin : EPOCH_MS) });
   }
-  patches.inIncarnations(process, "uptime", (incarnation) => incarnation.now() / 1000);
-  patches.inIncarnations(process.hrtime, "bigint", (incarnation) => BigInt(nanosecondsOf(incarnation)));
-  patches.inIncarnations(process, "hrtime", (incarnation, [seconds, nanoseconds] = [0, 0]) => {
+  patches.replaceInSimulation(process, "uptime", (incarnation) => incarnation.now() / 1000);
+  patches.replaceInSimulation(process.hrtime, "bigint", (incarnation) => BigInt(nanosecondsOf(incarnation)));
+  patches.replaceInSimulation(process, "hrtime", (incarnation, [seconds, nanoseconds] = [0, 0]) => {
     const elapsed = nanosecondsOf(incarnation) - seconds * NS_PER_SECOND - nanoseconds;
     return [Math.floor(elapsed / NS_PER_SECOND), elapsed % NS_PER_SECOND];
   });
-  patches.inIncarnations(Date, "now", (incarnation) => incarnation.wallMs());
+  patches.replaceInSimulation(Date, "now", (incarnation) => incarnation.wallMs());
   // A proxy shares the prototype, so `instanceof` works for dates from inside and outside a run.
   const value = new Proxy(Date, {
     construct: (real, args, target) => Reflect.construct(real, args.length === 0 ? [real.now()] : args, target),

@@ -2,7 +2,7 @@
 import { currentIncarnation, type Incarnation } from "../incarnation.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: the parameters are those of whichever function is replaced
-type Simulated = (incarnation: Incarnation, ...args: any[]) => unknown;
+type Replacement = (incarnation: Incarnation, ...args: any[]) => unknown;
 type AnyFunction = (this: unknown, ...args: unknown[]) => unknown;
 
 export class Patches implements Disposable {
@@ -35,7 +35,7 @@ export class Patches implements Disposable {
    * Replaces a method for callers inside a simulated process. Cluster members still get the original: they must not use
    * these globals, and an accidental use then shows up as a nondeterministic run.
    */
-  inIncarnations<Owner extends object>(owner: Owner, name: keyof Owner, simulated: Simulated): void {
+  replaceInSimulation<Owner extends object>(owner: Owner, name: keyof Owner, simulated: Replacement): void {
     this.wrap(owner, name, (original) => (...args) => {
       const incarnation = currentIncarnation();
       return incarnation === undefined || incarnation.kind === "member"

@@ -6,35 +6,35 @@ type Fillable = ArrayBufferView | ArrayBuffer;
 
 export function replaceRandomness(patches: Patches): void {
   const nodeCrypto = process.getBuiltinModule("node:crypto");
-  patches.inIncarnations(Math, "random", (incarnation) => incarnation.random.float());
+  patches.replaceInSimulation(Math, "random", (incarnation) => incarnation.random.float());
   for (const owner of new Set([crypto, nodeCrypto.webcrypto])) {
-    patches.inIncarnations(owner, "getRandomValues", (incarnation, view) => incarnation.fillRandom(view));
-    patches.inIncarnations(owner, "randomUUID", uuid);
+    patches.replaceInSimulation(owner, "getRandomValues", (incarnation, view) => incarnation.fillRandom(view));
+    patches.replaceInSimulation(owner, "randomUUID", uuid);
   }
-  patches.inIncarnations(nodeCrypto, "randomUUID", uuid);
+  patches.replaceInSimulation(nodeCrypto, "randomUUID", uuid);
   // Early releases of Node 24 lack randomUUIDv7.
-  if (nodeCrypto.randomUUIDv7 !== undefined) patches.inIncarnations(nodeCrypto, "randomUUIDv7", timedUuid);
-  patches.inIncarnations(
+  if (nodeCrypto.randomUUIDv7 !== undefined) patches.replaceInSimulation(nodeCrypto, "randomUUIDv7", uuidV7);
+  patches.replaceInSimulation(
     nodeCrypto,
     "randomBytes",
     withCallback((incarnation, size: number) => incarnation.fillRandom(Buffer.alloc(size))),
   );
-  patches.inIncarnations(nodeCrypto, "randomInt", withCallback(integer));
-  patches.inIncarnations(nodeCrypto, "randomFill", withCallback(fill));
-  patches.inIncarnations(nodeCrypto, "randomFillSync", fill);
+  patches.replaceInSimulation(nodeCrypto, "randomInt", withCallback(randomInt));
+  patches.replaceInSimulation(nodeCrypto, "randomFill", withCallback(randomFill));
+  patches.replaceInSimulation(nodeCrypto, "randomFillSync", randomFill);
 }
 
 /** Adds Node's optional last parameter: a callback that receives the result asynchronously. */
-function withCallback<Args extends unknown[]>(draw: (incarnation: Incarnation, ...args: Args) => unknown) {
+function withCallback<Args extends unknown[]>(generate: (incarnation: Incarnation, ...args: Args) => unknown) {
   return (incarnation: Incarnation, ...args: unknown[]): unknown => {
     const callback = args.at(-1);
-    if (typeof callback !== "function") return draw(incarnation, ...(args as Args));
-    const result = draw(incarnation, ...(args.slice(0, -1) as Args));
+    if (typeof callback !== "function") return generate(incarnation, ...(args as Args));
+    const result = generate(incarnation, ...(args.slice(0, -1) as Args));
     return incarnation.nextTurn(() => callback(null, result));
   };
 }
 
-function integer(incarnation: Incarnation, first: number, second?: number): number {
+function randomInt(incarnation: Incarnation, first: number, second?: number): number {
   const [min, max] = second === undefined ? [0, first] : [first, second];
   if (!Number.isSafeInteger(min) || !Number.isSafeInteger(max) || min >= max)
     throw new RangeError(`randomInt needs integers with min < max, but got ${min} and ${max}`);
@@ -42,7 +42,7 @@ function integer(incarnation: Incarnation, first: number, second?: number): numb
 }
 
 /** `offset` and `size` count elements, as in Node. */
-function fill(incarnation: Incarnation, target: Fillable, offset = 0, size?: number): Fillable {
+function randomFill(incarnation: Incarnation, target: Fillable, offset = 0, size?: number): Fillable {
   const view = ArrayBuffer.isView(target) ? target : new Uint8Array(target);
   const unit = "BYTES_PER_ELEMENT" in view ? Number(view.BYTES_PER_ELEMENT) : 1;
   const [from, to] = [offset * unit, size === undefined ? view.byteLength : (offset + size) * unit];
@@ -58,7 +58,7 @@ function uuid(incarnation: Incarnation): string {
 }
 
 /** Returns a version 7 UUID, whose first 48 bits are a timestamp. */
-function timedUuid(incarnation: Incarnation): string {
+function uuidV7(incarnation: Incarnation): string {
   const time = incarnation.wallMs().toString(16).padStart(12, "0");
   return `${time.slice(0, 8)}-${time.slice(8)}-7${uuid(incarnation).slice(15)}`;
 }

@@ -14,38 +14,39 @@ type Cancellable = { readonly signal?: AbortSignal | undefined } | undefined;
 const DELAY_MS_MAX = 2 ** 31 - 1;
 
 /** Each process's timers that have been given a numeric ID. A timer's ID is its index plus 1. */
-const numbered = new WeakMap<Incarnation, VirtualTimeout[]>();
+const timersById = new WeakMap<Incarnation, VirtualTimeout[]>();
 
 export function replaceTimers(patches: Patches): void {
   const promises = process.getBuiltinModule("node:timers/promises");
-  patches.inIncarnations(promises, "setTimeout", (incarnation, ms, value, options) =>
-    wait(incarnation, delayOf(ms), value, options),
+  patches.replaceInSimulation(promises, "setTimeout", (incarnation, ms, value, options) =>
+    wait(incarnation, normalizeDelay(ms), value, options),
   );
-  patches.inIncarnations(promises, "setImmediate", (incarnation, value, options) =>
+  patches.replaceInSimulation(promises, "setImmediate", (incarnation, value, options) =>
     wait(incarnation, TURN_MS, value, options),
   );
-  patches.inIncarnations(promises, "setInterval", (incarnation, ms, value, options) =>
-    ticks(incarnation, delayOf(ms), value, options),
+  patches.replaceInSimulation(promises, "setInterval", (incarnation, ms, value, options) =>
+    ticks(incarnation, normalizeDelay(ms), value, options),
   );
-  patches.inIncarnations(promises.scheduler, "wait", (incarnation, ms, options) =>
-    wait(incarnation, delayOf(ms), undefined, options),
+  patches.replaceInSimulation(promises.scheduler, "wait", (incarnation, ms, options) =>
+    wait(incarnation, normalizeDelay(ms), undefined, options),
   );
-  patches.inIncarnations(promises.scheduler, "yield", (incarnation) =>
+  patches.replaceInSimulation(promises.scheduler, "yield", (incarnation) =>
     wait(incarnation, TURN_MS, undefined, undefined),
   );
 
   for (const owner of [globalThis, process.getBuiltinModule("node:timers")]) {
-    patches.inIncarnations(
+    patches.replaceInSimulation(
       owner,
       "setTimeout",
-      (incarnation, act, ms, ...args) => new VirtualTimeout(incarnation, act, { ms: delayOf(ms), args }),
+      (incarnation, act, ms, ...args) => new VirtualTimeout(incarnation, act, { ms: normalizeDelay(ms), args }),
     );
-    patches.inIncarnations(
+    patches.replaceInSimulation(
       owner,
       "setInterval",
-      (incarnation, act, ms, ...args) => new VirtualTimeout(incarnation, act, { ms: delayOf(ms), args, repeats: true }),
+      (incarnation, act, ms, ...args) =>
+        new VirtualTimeout(incarnation, act, { ms: normalizeDelay(ms), args, repeats: true }),
     );
-    patches.inIncarnations(
+    patches.replaceInSimulation(
       owner,
       "setImmediate",
       (incarnation, act, ...args) => new VirtualTimeout(incarnation, act, { ms: TURN_MS, args }),
@@ -53,10 +54,10 @@ export function replaceTimers(patches: Patches): void {
     for (const name of ["setTimeout", "setImmediate"] as const)
       Object.defineProperty(owner[name], promisify.custom, { value: promises[name] });
     for (const name of ["clearTimeout", "clearInterval", "clearImmediate"] as const)
-      patches.wrap(owner, name, (original) => (timer) => void (virtualOf(timer)?.close() ?? original(timer)));
+      patches.wrap(owner, name, (original) => (timer) => void (findVirtualTimer(timer)?.close() ?? original(timer)));
   }
 
-  patches.inIncarnations(AbortSignal, "timeout", (incarnation, ms) => {
+  patches.replaceInSimulation(AbortSignal, "timeout", (incarnation, ms) => {
     if (!Number.isInteger(ms) || ms < 0 || ms >= 2 ** 32)
       throw new RangeError(`AbortSignal.timeout needs an integer from 0 to 2^32 - 1, but got ${inspect(ms)}`);
     const controller = new AbortController();
@@ -66,26 +67,26 @@ export function replaceTimers(patches: Patches): void {
     return controller.signal;
   });
   // Node retains a combined signal while it has a listener, which would keep the whole run in memory.
-  patches.inIncarnations(AbortSignal, "any", (incarnation, signals: Iterable<AbortSignal>) => {
+  patches.replaceInSimulation(AbortSignal, "any", (incarnation, signals: Iterable<AbortSignal>) => {
     const linked = new LinkedAbort([...signals]);
     if (!linked.signal.aborted)
       linked.signal.addEventListener(
         "abort",
-        incarnation.atDeath(() => linked.unlink()),
+        incarnation.onDeath(() => linked.unlink()),
       );
     return linked.signal;
   });
 }
 
-function delayOf(given: unknown): number {
+function normalizeDelay(given: unknown): number {
   const ms = Number(given);
   return ms >= 1 && ms <= DELAY_MS_MAX ? Math.trunc(ms) : 1;
 }
 
-function virtualOf(timer: unknown): VirtualTimeout | undefined {
+function findVirtualTimer(timer: unknown): VirtualTimeout | undefined {
   if (timer instanceof VirtualTimeout) return timer;
   const incarnation = typeof timer === "number" || typeof timer === "string" ? currentIncarnation() : undefined;
-  return incarnation && numbered.get(incarnation)?.[Number(timer) - 1];
+  return incarnation && timersById.get(incarnation)?.[Number(timer) - 1];
 }
 
 /** The iterator form of setInterval. As in Node, a slow consumer gets every tick, but a pause coalesces ticks. */
@@ -188,8 +189,8 @@ class VirtualTimeout {
   }
 
   [Symbol.toPrimitive](): number {
-    const timers = numbered.get(this.#incarnation) ?? [];
-    numbered.set(this.#incarnation, timers);
+    const timers = timersById.get(this.#incarnation) ?? [];
+    timersById.set(this.#incarnation, timers);
     return timers.indexOf(this) + 1 || timers.push(this);
   }
 

@@ -21,7 +21,7 @@ export function catchUncaught(patches: Patches): void {
         return true;
       },
   );
-  patches.inIncarnations(process, "exit", (incarnation, code = "") => {
+  patches.replaceInSimulation(process, "exit", (incarnation, code = "") => {
     const error = new Error(`process.exit(${code}) isn't simulated, unless the app has the option { restart: true }`);
     incarnation.fail(error); // even if the caller catches it
     throw error;

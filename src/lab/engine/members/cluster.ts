@@ -88,6 +88,6 @@ export class VirtualCluster {
     const member = new VirtualMember({ name, id, initialCluster }, this.#context);
     this.#byName.set(name, member);
     this.#byId.set(id, member);
-    this.#context.tracer?.introduce(name, id);
+    this.#context.tracer?.registerMember(name, id);
   }
 }

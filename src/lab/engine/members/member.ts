@@ -2,7 +2,7 @@
 import type { MemberId } from "../../../base/index.ts";
 import type { MemberConfig, MemberHost, ReplicatedMember } from "../../../db/member/index.ts";
 import { readIdentity } from "../../../server/start/index.ts";
-import type { DiskPace } from "../disk/mount.ts";
+import type { DiskTiming } from "../disk/mount.ts";
 import { VirtualFiles } from "../disk/virtual-files.ts";
 import type { Incarnation } from "../incarnation.ts";
 import { peerUrlOf } from "../peers/peer-network.ts";
@@ -29,8 +29,8 @@ interface MemberDefinition {
 const SYNC_MS_MIN = 0.3;
 const SYNC_JITTER_MS = 2;
 const SLOW_SYNC = { chance: 0.02, jitterMs: 50 };
-const DISK_PACE: DiskPace = {
-  drawSyncMs: (random) =>
+const DISK_TIMING: DiskTiming = {
+  randomSyncMs: (random) =>
     SYNC_MS_MIN + random.float() * (random.chance(SLOW_SYNC.chance) ? SLOW_SYNC.jitterMs : SYNC_JITTER_MS),
   flushMs: 250,
   openingMsMax: 2,
@@ -86,7 +86,7 @@ export class VirtualMember {
 
   /** The running member, for inspection only: its methods would execute in the caller's simulated process. */
   get running(): ReplicatedMember | undefined {
-    return this.#server?.member?.served;
+    return this.#server?.member?.replicated;
   }
 
   /** Shuts down gracefully, and stays down until `start`. Resolves when the process has exited or crashed. */
@@ -95,7 +95,7 @@ export class VirtualMember {
     if (server === undefined) return this.#stayDown();
     server.stop();
     await new Promise<void>((resolve) => {
-      server.incarnation.atDeath(() => {
+      server.incarnation.onDeath(() => {
         this.#stayDown();
         this.#after(0, resolve); // does not fire if the run has ended
       });
@@ -120,21 +120,21 @@ export class VirtualMember {
       ...this.#context,
       config: virtualConfig(this.name, this.#initialCluster, this.#context.config),
       disk: this.#disk,
-      pace: DISK_PACE,
-      probe: { instrument: (host) => this.#traced(host) },
+      pace: DISK_TIMING,
+      probe: { instrument: (host) => this.#withTracing(host) },
     });
     this.#server = server;
-    incarnation.atDeath(() => {
+    incarnation.onDeath(() => {
       this.#server = undefined;
     });
-    server.run((why) => this.#exited(incarnation, why));
+    server.run((why) => this.#onExit(incarnation, why));
   }
 
   /**
    * Handles a server exit. A startup error is expected only if the member was removed, or if it is joining and no
    * reachable peer knows yet that it was added.
    */
-  #exited(incarnation: Incarnation, why: ServerExit): void {
+  #onExit(incarnation: Incarnation, why: ServerExit): void {
     this.#hasExitedAsRemoved ||= why === "removed";
     const isJoining = this.#initialCluster.state === "existing" && !this.#disk.exists(DATA_LAYOUT.identity);
     if (typeof why === "string" || this.isRemoved) this.#stayDown();
@@ -149,7 +149,7 @@ export class VirtualMember {
     const restart = this.#process.holdDown("stopped");
   }
 
-  #traced(host: MemberHost): MemberHost {
+  #withTracing(host: MemberHost): MemberHost {
     const { tracer } = this.#context;
     if (tracer === undefined) return host;
     const turnEnded = (): void => {

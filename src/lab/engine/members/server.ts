@@ -23,7 +23,7 @@ import {
   type StartEvents,
 } from "../../../server/start/index.ts";
 import { RuleBroken } from "../../simulator/index.ts";
-import { type DiskPace, type FileChange, mountFiles, mountStorage, withFaultyRelease } from "../disk/mount.ts";
+import { type DiskTiming, type FileChange, mountFiles, mountStorage, withFaultyRelease } from "../disk/mount.ts";
 import type { VirtualFiles } from "../disk/virtual-files.ts";
 import type { Incarnation } from "../incarnation.ts";
 import { type PeerNetwork, runtimeOn } from "../peers/peer-network.ts";
@@ -39,7 +39,7 @@ export interface ServerOptions {
   readonly api: ApiSettings | undefined;
   readonly secret: ClusterSecret | undefined;
   readonly disk: VirtualFiles;
-  readonly pace: DiskPace;
+  readonly pace: DiskTiming;
   readonly peers: PeerNetwork;
   readonly transportJudge: Pick<TransportJudge, "watch"> | undefined;
   /** See withFaultyRelease. */
@@ -60,7 +60,7 @@ export interface ServerProbe extends StartEvents {
 }
 
 export interface StartedMember {
-  readonly served: ReplicatedMember;
+  readonly replicated: ReplicatedMember;
   readonly peers: OpenedMember["peers"];
   readonly sinceMs: number;
   /** Whether the cluster has a leader and has registered this member since its latest start. */
@@ -151,7 +151,7 @@ export class VirtualServer {
   #open(resources: AsyncDisposableStack): Promise<OpenedMember> {
     const { incarnation } = this;
     const { disk, pace, peers, secret, isFaultyRelease, probe = {} } = this.#options;
-    const storeBytes = (): number => this.#member?.served.watchable.store.sizeBytes ?? 0;
+    const storeBytes = (): number => this.#member?.replicated.watchable.store.sizeBytes ?? 0;
     disk.makeDirectory(DATA_LAYOUT.wal); // a real server creates this directory for its lock files
     const adapters = mountStorage(disk, incarnation, { scheduler: this.#apiHost.scheduler, pace, storeBytes });
     return openMember(this.config, {
@@ -176,7 +176,7 @@ export class VirtualServer {
       peers: this.#options.transportJudge?.watch(peers, incarnation, identity) ?? peers,
       api: {
         serve: (served) => {
-          this.#member = { served, peers, sinceMs: incarnation.now(), isReady: false };
+          this.#member = { replicated: served, peers, sinceMs: incarnation.now(), isReady: false };
           api?.serve(served);
         },
         close: async (options) => await api?.close(options),

@@ -7,7 +7,7 @@ import type { LogChange, StateFields, TraceEntry } from "../../trace/index.ts";
 import type { RunTimeline } from "../timeline.ts";
 
 /** The state of a member as last recorded in the trace. */
-interface Shown {
+interface TracedState {
   replica: ReplicaView | undefined;
   fields: StateFields;
   /** The last index in the snapshot. */
@@ -26,7 +26,7 @@ const COMMANDS = {
 export class StateTracer {
   readonly #timeline: RunTimeline;
   readonly #names = new Map<string, string>();
-  readonly #shown = new Map<string, Shown>();
+  readonly #tracedStates = new Map<string, TracedState>();
   /** The terms of committed entries, by index. Used to look up a snapshot's term, which a replica does not expose. */
   readonly #committedTerms: number[] = [];
 
@@ -34,26 +34,26 @@ export class StateTracer {
     this.#timeline = timeline;
   }
 
-  introduce(name: string, id: MemberId): void {
+  registerMember(name: string, id: MemberId): void {
     this.#names.set(nodeIdOf(id), name);
   }
 
   observe(name: string, replica: ReplicaView): void {
-    const shown = this.#shown.get(name) ?? { replica: undefined, fields: {}, baseIndex: 0, terms: [] };
-    this.#shown.set(name, shown);
-    const before: Record<string, unknown> = shown.replica === replica ? { ...shown.fields } : {};
-    shown.replica = replica;
-    shown.fields = this.#fieldsOf(replica);
-    const changes = Object.entries(shown.fields).filter(
+    const traced = this.#tracedStates.get(name) ?? { replica: undefined, fields: {}, baseIndex: 0, terms: [] };
+    this.#tracedStates.set(name, traced);
+    const before: Record<string, unknown> = traced.replica === replica ? { ...traced.fields } : {};
+    traced.replica = replica;
+    traced.fields = this.#stateFieldsOf(replica);
+    const changes = Object.entries(traced.fields).filter(
       ([field, value]) => JSON.stringify(value) !== JSON.stringify(before[field]),
     );
-    const log = this.#logChanges(shown, replica);
+    const log = this.#logChanges(traced, replica);
     if (changes.length === 0 && log.length === 0) return;
     const fields = { ...Object.fromEntries(changes), ...(log.length > 0 && { log }) };
     this.#timeline.emit((at) => ({ type: "state", at, replica: name, ...fields }));
   }
 
-  #fieldsOf(replica: ReplicaView): StateFields {
+  #stateFieldsOf(replica: ReplicaView): StateFields {
     const { role, term, leader, votedFor, commitIndex, membership } = replica.raftStatus();
     const nameOf = (node: string): string => this.#names.get(node) ?? node;
     const { voters, votersOutgoing, learners } = membership;
@@ -72,26 +72,27 @@ export class StateTracer {
     };
   }
 
-  #logChanges(shown: Shown, replica: ReplicaView): LogChange[] {
+  #logChanges(traced: TracedState, replica: ReplicaView): LogChange[] {
     const { firstIndex, lastIndex, commitIndex, term } = replica.raftStatus();
     const baseIndex = firstIndex - 1;
     const changes: LogChange[] = [];
-    if (baseIndex !== shown.baseIndex) {
-      const isOlder = baseIndex < shown.baseIndex; // a crash has undone a compaction
+    if (baseIndex !== traced.baseIndex) {
+      const isOlder = baseIndex < traced.baseIndex; // a crash has undone a compaction
       if (isOlder) changes.push({ kind: "truncate", from: Math.max(1, baseIndex) });
       if (baseIndex > 0)
         changes.push({ kind: "compact", to: baseIndex, term: this.#committedTerms[baseIndex] ?? term });
-      shown.terms = isOlder ? [] : shown.terms.slice(baseIndex - shown.baseIndex);
-      shown.baseIndex = baseIndex;
+      traced.terms = isOlder ? [] : traced.terms.slice(baseIndex - traced.baseIndex);
+      traced.baseIndex = baseIndex;
     }
-    const { terms } = shown;
-    let agreed = Math.min(terms.length, lastIndex - baseIndex);
-    while (agreed > 0 && terms[agreed - 1] !== replica.entryAt(baseIndex + agreed)?.term) agreed--;
-    if (agreed < terms.length) changes.push({ kind: "truncate", from: firstIndex + agreed });
-    terms.length = agreed;
+    const { terms } = traced;
+    let matchingCount = Math.min(terms.length, lastIndex - baseIndex);
+    while (matchingCount > 0 && terms[matchingCount - 1] !== replica.entryAt(baseIndex + matchingCount)?.term)
+      matchingCount--;
+    if (matchingCount < terms.length) changes.push({ kind: "truncate", from: firstIndex + matchingCount });
+    terms.length = matchingCount;
     const entries: TraceEntry[] = [];
     for (
-      let entry = replica.entryAt(firstIndex + agreed);
+      let entry = replica.entryAt(firstIndex + matchingCount);
       entry !== undefined;
       entry = replica.entryAt(entry.index + 1)
     ) {

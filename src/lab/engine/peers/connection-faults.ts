@@ -20,7 +20,7 @@ export const CONNECTION_FAULTS = [
 
 export type ConnectionFault = (typeof CONNECTION_FAULTS)[number];
 
-interface Draw {
+interface FaultOptions {
   readonly random: Prng;
   /** The maximum duration of the fault. Does not apply to faults that last until the transport reconnects. */
   readonly leftMs: number;
@@ -35,11 +35,11 @@ const CONNECTING_MS_MAX = 3000;
 
 export class ConnectionFaults {
   readonly #peers: PeerNetwork;
-  readonly #judge: TransportJudge | undefined;
+  readonly #checker: TransportJudge | undefined;
 
-  constructor(peers: PeerNetwork, judge: TransportJudge | undefined) {
+  constructor(peers: PeerNetwork, checker: TransportJudge | undefined) {
     this.#peers = peers;
-    this.#judge = judge;
+    this.#checker = checker;
   }
 
   /** Schedules random faults over the next `ms`, and calls `count` for each fault that is injected. */
@@ -48,22 +48,22 @@ export class ConnectionFaults {
     for (let left = random.integer({ from: 1, to: 5 }); left > 0; left--) {
       const inMs = random.float() * ms;
       timeline.queue.after(inMs, () => {
-        const fault = this.inflict([...this.#peers.lanes.keys()], { random, leftMs: ms - inMs });
+        const fault = this.inject([...this.#peers.lanes.keys()], { random, leftMs: ms - inMs });
         if (fault !== undefined) count(fault);
       });
     }
   }
 
   /** Injects a random fault into one of the connections. Returns its kind, or undefined if it was not applicable. */
-  inflict(callers: readonly VirtualSocket[], draw: Draw): ConnectionFault | undefined {
+  inject(callers: readonly VirtualSocket[], options: FaultOptions): ConnectionFault | undefined {
     const { lanes, firewall, tcp } = this.#peers;
-    const kind = draw.random.pick(CONNECTION_FAULTS);
+    const kind = options.random.pick(CONNECTION_FAULTS);
     const targets = callers.filter((caller) => kind !== "bulk lanes slowed" || lanes.get(caller)?.name === "bulk");
     if (targets.length === 0 || (kind === "peers that cannot be called" && firewall !== undefined)) return undefined;
-    const caller = draw.random.pick(targets);
+    const caller = options.random.pick(targets);
     const text = `${kind}: the ${lanes.get(caller)?.name} lane from ${caller.incarnation.name} to ${caller.remoteAddress}`;
     tcp.network.timeline.emit((at) => ({ type: "annotation", at, text, topic: "fault" }));
-    this.#begin(kind, caller, draw);
+    this.#begin(kind, caller, options);
     return kind;
   }
 
@@ -82,14 +82,14 @@ export class ConnectionFaults {
     return () => {
       peers.firewall = undefined;
       const lingersMs = action === "drops" ? CONNECTING_MS_MAX : 0;
-      for (const name of to) network.timeline.queue.after(lingersMs, network.noteDisturbance(from, name));
+      for (const name of to) network.timeline.queue.after(lingersMs, network.beginLinkFault(from, name));
     };
   }
 
   /** Resets both ends of a connection, and drops any further data. */
   reset(caller: VirtualSocket): void {
     const { queue } = this.#peers.tcp.network.timeline;
-    this.#disturbFor(caller, 0);
+    this.#recordFaultFor(caller, 0);
     for (const socket of [caller, caller.peer]) {
       socket?.outbound.sever();
       queue.after(0, () => socket?.reset("read", "ECONNRESET"));
@@ -98,17 +98,17 @@ export class ConnectionFaults {
 
   /** Delays the data that `socket` sends next until `ms` from now. */
   stall(socket: VirtualSocket, ms: number): void {
-    this.#disturbFor(socket, ms);
+    this.#recordFaultFor(socket, ms);
     socket.outbound.delay(ms);
   }
 
   /** Drops all further packets, as when a NAT mapping expires. The transport can detect this only by a timeout. */
   silence(caller: VirtualSocket): void {
-    this.#disturbWhileOpen(caller);
+    this.#recordFaultUntilClosed(caller);
     for (const socket of [caller, caller.peer]) socket?.outbound.sever();
   }
 
-  #begin(kind: ConnectionFault, caller: VirtualSocket, { random, leftMs }: Draw): void {
+  #begin(kind: ConnectionFault, caller: VirtualSocket, { random, leftMs }: FaultOptions): void {
     const anyEnd = random.pick([caller, caller, caller.peer ?? caller]);
     switch (kind) {
       case "peer connections reset":
@@ -119,15 +119,15 @@ export class ConnectionFaults {
       case "bulk lanes slowed": {
         const ms = Math.min(leftMs, SLOW_MS_MAX);
         caller.trickleNextWrite(ms);
-        return this.#judge?.slowed(caller, ms);
+        return this.#checker?.recordSlowdown(caller, ms);
       }
       case "peer connections stalled":
         return this.stall(anyEnd, Math.min(leftMs, random.float() * STALL_MS_MAX));
       case "peer connections silenced":
         this.silence(caller);
-        return this.#judge?.requireClosing(caller);
+        return this.#checker?.requireClosing(caller);
       case "peer frames damaged":
-        this.#disturbWhileOpen(caller);
+        this.#recordFaultUntilClosed(caller);
         return anyEnd.damageNextWrite();
       case "peers that cannot be called": {
         const unblock = this.block({ from: caller.incarnation.name, to: [caller.remoteAddress] }, random);
@@ -138,13 +138,13 @@ export class ConnectionFaults {
     }
   }
 
-  #disturbFor({ incarnation, remoteAddress }: VirtualSocket, ms: number): void {
+  #recordFaultFor({ incarnation, remoteAddress }: VirtualSocket, ms: number): void {
     const { network } = this.#peers.tcp;
-    network.timeline.queue.after(ms, network.noteDisturbance(incarnation.name, remoteAddress));
+    network.timeline.queue.after(ms, network.beginLinkFault(incarnation.name, remoteAddress));
   }
 
-  #disturbWhileOpen(caller: VirtualSocket): void {
+  #recordFaultUntilClosed(caller: VirtualSocket): void {
     if (!caller.isOpen) return;
-    caller.atRelease(this.#peers.tcp.network.noteDisturbance(caller.incarnation.name, caller.remoteAddress));
+    caller.onRelease(this.#peers.tcp.network.beginLinkFault(caller.incarnation.name, caller.remoteAddress));
   }
 }

@@ -52,7 +52,7 @@ interface Direction {
 interface Lane {
   readonly name: LaneName | undefined;
   /** The first writes of the dialing side. */
-  readonly opening: Buffer[];
+  readonly firstWrites: Buffer[];
 }
 
 type WriteObserver = (sender: Side, bytes: Buffer) => void;
@@ -68,11 +68,11 @@ export class PeerNetwork {
   /** Called with the client socket of each HTTP connection. Returns an observer for that connection's writes. */
   onHttp: ((caller: VirtualSocket) => WriteObserver) | undefined;
   /** The time at which a firewall last blocked a connection, keyed by "from>to". */
-  readonly #stoppedMs = new Map<string, number>();
+  readonly #blockedAtMs = new Map<string, number>();
   /** The time at which each machine's peer port was last opened. */
   readonly #openedMs = new Map<string, number>();
   /** The number of address changes of each machine. Only the latest address is reachable. */
-  readonly #moves = new Map<string, number>();
+  readonly #addressChanges = new Map<string, number>();
   readonly #httpSockets = new Set<VirtualSocket>();
 
   constructor(tcp: VirtualTcp, { lookupMsMax = 0 }: { readonly lookupMsMax?: number } = {}) {
@@ -81,7 +81,7 @@ export class PeerNetwork {
   }
 
   /** The dialing sockets of half-open connections, whose remote machine died without closing them. */
-  get staleLanes(): readonly VirtualSocket[] {
+  get halfOpenLanes(): readonly VirtualSocket[] {
     return [...this.lanes.keys()].filter(({ peer }) => peer?.incarnation.hasVanished);
   }
 
@@ -109,12 +109,12 @@ export class PeerNetwork {
 
   /** Gives a machine another address. Connections to the old one are refused from now on. */
   move(machine: string): void {
-    this.#moves.set(machine, (this.#moves.get(machine) ?? 0) + 1);
+    this.#addressChanges.set(machine, (this.#addressChanges.get(machine) ?? 0) + 1);
   }
 
   /** Returns whether a firewall has blocked a connection since `sinceMs`. */
-  wasStopped({ from, to }: Direction, sinceMs: number): boolean {
-    return (this.#stoppedMs.get(`${from}>${to}`) ?? Number.NEGATIVE_INFINITY) >= sinceMs;
+  wasBlocked({ from, to }: Direction, sinceMs: number): boolean {
+    return (this.#blockedAtMs.get(`${from}>${to}`) ?? Number.NEGATIVE_INFINITY) >= sinceMs;
   }
 
   hasOpenedPort(machine: string, sinceMs: number): boolean {
@@ -133,19 +133,19 @@ export class PeerNetwork {
    * keep the whole run in memory.
    */
   async releaseParsers(): Promise<void> {
-    for (const socket of this.#httpSockets) socket.incarnation.contain(() => socket.destroy());
+    for (const socket of this.#httpSockets) socket.incarnation.runInContext(() => socket.destroy());
     await new Promise((resolve) => realSetImmediate(resolve)); // the errors that follow still belong to the run
   }
 
   #addressOf(machine: string): string {
-    const moves = this.#moves.get(machine);
+    const moves = this.#addressChanges.get(machine);
     return moves === undefined ? machine : `${machine}.net${moves}`;
   }
 
   #connect(caller: Incarnation, { host, port, ready }: { host: string; port: number; ready(): void }): VirtualSocket {
     const rule = this.firewall;
     const firewall = rule?.from === caller.name && rule.to.includes(host) ? rule.action : undefined;
-    if (firewall !== undefined) this.#stoppedMs.set(`${caller.name}>${host}`, caller.now());
+    if (firewall !== undefined) this.#blockedAtMs.set(`${caller.name}>${host}`, caller.now());
     const lookupMs = caller.random.float() * this.lookupMsMax;
     let labels: PeerLabels | undefined;
     let observe: WriteObserver | undefined;
@@ -170,11 +170,11 @@ export class PeerNetwork {
 
   #register(caller: VirtualSocket, firstBytes: Buffer): WriteObserver | undefined {
     if (!isHttp(firstBytes)) {
-      const lane: Lane = { name: readHello(bodyOf(firstBytes.subarray(PREAMBLE.length)))?.lane, opening: [] };
+      const lane: Lane = { name: readHello(bodyOf(firstBytes.subarray(PREAMBLE.length)))?.lane, firstWrites: [] };
       this.lanes.set(caller, lane);
-      caller.atRelease(() => this.lanes.delete(caller));
+      caller.onRelease(() => this.lanes.delete(caller));
       return (sender, bytes) => {
-        if (sender === "client" && lane.opening.length < OPENING_WRITES) lane.opening.push(bytes);
+        if (sender === "client" && lane.firstWrites.length < OPENING_WRITES) lane.firstWrites.push(bytes);
       };
     }
     const accepted = caller.peer;

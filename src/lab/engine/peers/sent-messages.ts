@@ -13,12 +13,12 @@ const SUPERSEDED_MS = 3;
 
 export class SentMessages {
   /** The undelivered messages, oldest first. */
-  readonly #missing: SentMessage[] = [];
+  readonly #undelivered: SentMessage[] = [];
   #lastAppend: SentMessage | undefined;
 
   add(message: PeerMessage, atMs: number): void {
     const sent = { message, atMs, isSuperseded: false };
-    this.#missing.push(sent);
+    this.#undelivered.push(sent);
     if (message.type !== "AppendEntries") return;
     const last = this.#lastAppend;
     if (last !== undefined && !hasEntries(last.message)) last.isSuperseded = atMs - last.atMs <= SUPERSEDED_MS;
@@ -27,19 +27,19 @@ export class SentMessages {
 
   /** Removes and returns the newest sent message that equals `arrived`. */
   take(arrived: PeerMessage): SentMessage | undefined {
-    const at = this.#missing.findLastIndex(({ message }) => isSameMessage(message, arrived));
-    return at === -1 ? undefined : this.#missing.splice(at, 1)[0];
+    const at = this.#undelivered.findLastIndex(({ message }) => isSameMessage(message, arrived));
+    return at === -1 ? undefined : this.#undelivered.splice(at, 1)[0];
   }
 
   /** Returns the messages sent between `fromMs` and `toMs` (exclusive) that are neither delivered nor superseded. */
-  missingBetween({ fromMs, toMs }: { readonly fromMs: number; readonly toMs: number }): readonly SentMessage[] {
-    const first = this.#missing.findLastIndex(({ atMs }) => atMs <= fromMs) + 1;
-    return this.#missing.slice(first).filter(({ atMs, isSuperseded }) => atMs < toMs && !isSuperseded);
+  undeliveredBetween({ fromMs, toMs }: { readonly fromMs: number; readonly toMs: number }): readonly SentMessage[] {
+    const first = this.#undelivered.findLastIndex(({ atMs }) => atMs <= fromMs) + 1;
+    return this.#undelivered.slice(first).filter(({ atMs, isSuperseded }) => atMs < toMs && !isSuperseded);
   }
 
   /** Returns whether an identical message is undelivered, in which case it is ambiguous which of them arrived. */
   hasEqual(arrived: PeerMessage): boolean {
-    return this.#missing.some(({ message }) => isSameMessage(message, arrived));
+    return this.#undelivered.some(({ message }) => isSameMessage(message, arrived));
   }
 }
 

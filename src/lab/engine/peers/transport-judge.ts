@@ -43,9 +43,9 @@ interface Endpoint extends Ids {
   readonly replica: PeerListener["replica"];
   readonly startedMs: number;
   /** The other running members in this member's member list, with their URLs and the time since which they apply. */
-  readonly known: Map<Endpoint, { readonly urls: string; readonly sinceMs: number }>;
+  readonly listedPeers: Map<Endpoint, { readonly urls: string; readonly sinceMs: number }>;
   /** When the link to each peer was last seen working. */
-  readonly workedMs: Map<MemberId, number>;
+  readonly lastWorkingMs: Map<MemberId, number>;
   /** When the transport last reported each peer as dead. */
   readonly deathNoticeMs: Map<MemberId, number>;
 }
@@ -67,13 +67,13 @@ export class TransportJudge {
   constructor(peers: PeerNetwork) {
     this.#peers = peers;
     this.#timeline = peers.tcp.network.timeline;
-    this.#keepChecking();
+    this.#checkPeriodically();
   }
 
   /** Wraps a member's transport so that its traffic is checked. */
   watch(peers: MemberPeers, incarnation: Incarnation, { clusterId, memberId }: Ids): MemberPeers {
     let self: Endpoint | undefined;
-    incarnation.atDeath(() => this.#ended(self));
+    incarnation.onDeath(() => this.#onMemberExit(self));
     return {
       connect: (listener) => {
         self = {
@@ -83,8 +83,8 @@ export class TransportJudge {
           peers,
           replica: listener.replica,
           startedMs: this.#nowMs,
-          known: new Map(),
-          workedMs: new Map(),
+          listedPeers: new Map(),
+          lastWorkingMs: new Map(),
           deathNoticeMs: new Map(),
         };
         this.#running.set(nodeIdOf(memberId), self);
@@ -96,7 +96,7 @@ export class TransportJudge {
         peers.send(messages);
       },
       close: () => {
-        this.#ended(self);
+        this.#onMemberExit(self);
         peers.close();
       },
       membersChanged: () => peers.membersChanged(),
@@ -117,7 +117,10 @@ export class TransportJudge {
       if (!caller.isOpen || incarnation.runningSinceMs > sinceMs) return;
       // Data that was delayed by a partition may have kept the connection alive.
       if (caller.lastReadMs > sinceMs + DELIVERY_MS_MAX) return this.requireClosing(caller);
-      this.#broken("a silent peer is given up", `${incarnation.name} keeps a dead connection to ${remoteAddress}`);
+      this.#reportViolation(
+        "a silent peer is given up",
+        `${incarnation.name} keeps a dead connection to ${remoteAddress}`,
+      );
     });
   }
 
@@ -125,7 +128,7 @@ export class TransportJudge {
    * Records that a bulk connection is slowed for `ms`. Only bulk messages may be late, and the connection must stay
    * open while data arrives.
    */
-  slowed(caller: VirtualSocket, ms: number): void {
+  recordSlowdown(caller: VirtualSocket, ms: number): void {
     const [from, to] = [caller.incarnation.name, caller.remoteAddress];
     const sinceMs = this.#nowMs;
     const pair = pairKey(from, to);
@@ -138,10 +141,10 @@ export class TransportJudge {
     const checkClose = (): void => {
       const hasWorked = this.#isRunning(one) && this.#isRunning(other) && this.#workingSinceMs(one, other) < sinceMs;
       if (hasWorked)
-        this.#broken("a working link stays connected", `a slow connection from ${from} to ${to} was closed`);
+        this.#reportViolation("a working link stays connected", `a slow connection from ${from} to ${to} was closed`);
     };
     // Wait for the next periodic check, which picks up membership changes that would justify the close.
-    caller.atRelease(() => this.#timeline.queue.after(CHECK_EVERY_MS, checkClose));
+    caller.onRelease(() => this.#timeline.queue.after(CHECK_EVERY_MS, checkClose));
   }
 
   get #nowMs(): number {
@@ -152,39 +155,39 @@ export class TransportJudge {
     return {
       ...listener,
       received: (message) => {
-        this.#received(self, message);
+        this.#checkReceived(self, message);
         const fault = listener.received(message);
         if (fault !== undefined)
-          this.#broken(
+          this.#reportViolation(
             "a message arrives unchanged and at most once",
             `${self.incarnation.name} rejected a peer message: ${fault}`,
           );
         return fault;
       },
       died: (peer) => {
-        this.#noticedDeath(self, peer);
+        this.#checkDeathNotice(self, peer);
         listener.died(peer);
       },
     };
   }
 
-  #received(receiver: Endpoint, message: PeerMessage): void {
+  #checkReceived(receiver: Endpoint, message: PeerMessage): void {
     const { name } = receiver.incarnation;
     const messages = this.#sentBetween(message);
     const sent = messages.take(message);
     if (sent === undefined || this.#clusters.get(message.from) !== receiver.clusterId) {
       const detail = `${name} received a duplicated, altered or misrouted ${describe(message)} from ${message.from}`;
-      return this.#broken("a message arrives unchanged and at most once", detail);
+      return this.#reportViolation("a message arrives unchanged and at most once", detail);
     }
     const sender = this.#running.get(message.from);
     if (sender === undefined || sent.message.type !== "AppendEntries" || sent.message.mayOvertake === true) return;
     // Entries may travel on the connection of either member.
     if (this.#hasNewUrls(sender, receiver) || this.#hasNewUrls(receiver, sender)) return;
     const overtaken = messages
-      .missingBetween({ fromMs: sent.atMs - DELIVERY_MS_MAX, toMs: sent.atMs })
+      .undeliveredBetween({ fromMs: sent.atMs - DELIVERY_MS_MAX, toMs: sent.atMs })
       .find((earlier) => hasEntries(earlier.message) && earlier.atMs > this.#bulkWorkingSinceMs(sender, receiver));
     if (overtaken !== undefined && !messages.hasEqual(message))
-      this.#broken(
+      this.#reportViolation(
         "appends keep their order",
         `${name} received ${describe(message)} before ${describe(overtaken.message)}`,
       );
@@ -194,21 +197,24 @@ export class TransportJudge {
    * Checks a report that a peer has died. A false report is allowed if a firewall blocked the connection, which looks
    * like a closed port, unless the peer still has its own connection open.
    */
-  #noticedDeath(self: Endpoint, peer: MemberId): void {
+  #checkDeathNotice(self: Endpoint, peer: MemberId): void {
     self.deathNoticeMs.set(peer, this.#nowMs);
-    const living = this.#running.get(nodeIdOf(peer));
-    const sinceMs = self.workedMs.get(peer) ?? self.startedMs;
-    if (living === undefined || (this.#endedMs.get(peer) ?? -1) >= sinceMs) return;
-    const [from, to] = [self.incarnation.name, living.incarnation.name];
-    const isCalled = this.#peers.lanesBetween({ from: to, to: from }).some((caller) => {
+    const runningPeer = this.#running.get(nodeIdOf(peer));
+    const sinceMs = self.lastWorkingMs.get(peer) ?? self.startedMs;
+    if (runningPeer === undefined || (this.#endedMs.get(peer) ?? -1) >= sinceMs) return;
+    const [from, to] = [self.incarnation.name, runningPeer.incarnation.name];
+    const hasIncomingConnection = this.#peers.lanesBetween({ from: to, to: from }).some((caller) => {
       const lane = this.#peers.lanes.get(caller);
-      return caller.peer?.isOpen === true && lane?.name === "urgent" && lane.opening.length > HANDSHAKE_WRITES;
+      return caller.peer?.isOpen === true && lane?.name === "urgent" && lane.firstWrites.length > HANDSHAKE_WRITES;
     });
-    if (this.#peers.wasStopped({ from, to }, sinceMs - ATTEMPT_MS_MAX) && !isCalled) return;
-    this.#broken("only a dead peer is reported dead", `${from} reported ${to} as dead, but ${to} is still running`);
+    if (this.#peers.wasBlocked({ from, to }, sinceMs - ATTEMPT_MS_MAX) && !hasIncomingConnection) return;
+    this.#reportViolation(
+      "only a dead peer is reported dead",
+      `${from} reported ${to} as dead, but ${to} is still running`,
+    );
   }
 
-  #ended(dead: Endpoint | undefined): void {
+  #onMemberExit(dead: Endpoint | undefined): void {
     if (dead === undefined || !this.#isRunning(dead)) return;
     const endedMs = this.#nowMs;
     const witnesses = [...this.#running.values()].filter((other) => this.#workingSinceMs(other, dead) < endedMs);
@@ -225,28 +231,28 @@ export class TransportJudge {
       this.#isRunning(witness) &&
       !this.#hasNewUrls(witness, dead) &&
       witness.incarnation.runningSinceMs < endedMs &&
-      this.#peers.tcp.network.calmSinceMs(from, to) < endedMs &&
-      !this.#peers.wasStopped({ from, to }, endedMs - ATTEMPT_MS_MAX) &&
+      this.#peers.tcp.network.faultFreeSinceMs(from, to) < endedMs &&
+      !this.#peers.wasBlocked({ from, to }, endedMs - ATTEMPT_MS_MAX) &&
       !this.#peers.hasOpenedPort(to, endedMs);
     if (couldNotice && (witness.deathNoticeMs.get(dead.memberId) ?? -1) < endedMs)
-      this.#broken(
+      this.#reportViolation(
         "a dead peer is reported",
         `${from} hasn't noticed that ${to} closed its port at ${endedMs.toFixed()} ms`,
       );
   }
 
-  #keepChecking(): void {
-    this.#timeline.queue.after(CHECK_EVERY_MS, () => this.#keepChecking());
+  #checkPeriodically(): void {
+    this.#timeline.queue.after(CHECK_EVERY_MS, () => this.#checkPeriodically());
     const running = [...this.#running.values()];
     const pairs = running.flatMap((one) => running.filter((other) => other !== one).map((other) => ({ one, other })));
-    const { staleLanes } = this.#peers;
+    const { halfOpenLanes: staleLanes } = this.#peers;
     for (const { one, other } of pairs) {
       const isStale = staleLanes.some(
         (lane) => lane.incarnation === one.incarnation && lane.remoteAddress === other.incarnation.name,
       );
       const urls = this.#listedUrls(one, other);
-      if (urls === undefined || isStale) one.known.delete(other);
-      else if (urls !== one.known.get(other)?.urls) one.known.set(other, { urls, sinceMs: this.#nowMs });
+      if (urls === undefined || isStale) one.listedPeers.delete(other);
+      else if (urls !== one.listedPeers.get(other)?.urls) one.listedPeers.set(other, { urls, sinceMs: this.#nowMs });
     }
     for (const { one, other } of pairs) this.#checkLink(one, other);
   }
@@ -259,36 +265,39 @@ export class TransportJudge {
       activeForMs !== undefined &&
       Math.min(cutForMs, this.#nowMs - sender.incarnation.runningSinceMs) > SILENCE_MS_MAX
     )
-      return this.#broken(
+      return this.#reportViolation(
         "a silent peer is given up",
         `${from} counts ${to} as connected, long after their link was cut`,
       );
     const sinceMs = this.#workingSinceMs(sender, receiver);
     if (sinceMs >= this.#nowMs) return;
-    sender.workedMs.set(receiver.memberId, this.#nowMs);
+    sender.lastWorkingMs.set(receiver.memberId, this.#nowMs);
     const link = `the link has worked since ${sinceMs.toFixed()} ms`;
     if ((activeForMs ?? 0) < this.#nowMs - sinceMs)
-      return this.#broken("a working link stays connected", `${from} lost its connection to ${to}, although ${link}`);
+      return this.#reportViolation(
+        "a working link stays connected",
+        `${from} lost its connection to ${to}, although ${link}`,
+      );
     const messages = this.#sentBetween({ from: nodeIdOf(sender.memberId), to: nodeIdOf(receiver.memberId) });
     const bulkSinceMs = this.#bulkWorkingSinceMs(sender, receiver);
     const lost = messages
-      .missingBetween({ fromMs: sinceMs, toMs: this.#nowMs - DELIVERY_MS_MAX })
+      .undeliveredBetween({ fromMs: sinceMs, toMs: this.#nowMs - DELIVERY_MS_MAX })
       .find(({ message, atMs }) => atMs > bulkSinceMs || !mayQueue(message));
     if (lost === undefined) return;
     const sending = `${from} sent ${describe(lost.message)} to ${to} at ${lost.atMs.toFixed()} ms`;
-    this.#broken("a working link loses nothing", `${sending}. It hasn't arrived, although ${link}`);
+    this.#reportViolation("a working link loses nothing", `${sending}. It hasn't arrived, although ${link}`);
   }
 
   /** Returns the time from which the link between two members must work. It may be in the future, or Infinity. */
   #workingSinceMs(one: Endpoint, other: Endpoint): number {
-    const calmSinceMs = Math.max(
-      one.known.get(other)?.sinceMs ?? Number.POSITIVE_INFINITY,
-      other.known.get(one)?.sinceMs ?? Number.POSITIVE_INFINITY,
+    const stableSinceMs = Math.max(
+      one.listedPeers.get(other)?.sinceMs ?? Number.POSITIVE_INFINITY,
+      other.listedPeers.get(one)?.sinceMs ?? Number.POSITIVE_INFINITY,
       one.incarnation.runningSinceMs,
       other.incarnation.runningSinceMs,
-      this.#peers.tcp.network.calmSinceMs(one.incarnation.name, other.incarnation.name),
+      this.#peers.tcp.network.faultFreeSinceMs(one.incarnation.name, other.incarnation.name),
     );
-    return calmSinceMs + RECONNECT_MS + 2 * this.#peers.lookupMsMax;
+    return stableSinceMs + RECONNECT_MS + 2 * this.#peers.lookupMsMax;
   }
 
   #bulkWorkingSinceMs(one: Endpoint, other: Endpoint): number {
@@ -305,7 +314,7 @@ export class TransportJudge {
 
   /** Returns whether a peer's listed URLs changed since the last check, which makes the member reconnect. */
   #hasNewUrls(member: Endpoint, peer: Endpoint): boolean {
-    return this.#listedUrls(member, peer) !== member.known.get(peer)?.urls;
+    return this.#listedUrls(member, peer) !== member.listedPeers.get(peer)?.urls;
   }
 
   #isRunning(endpoint: Endpoint): boolean {
@@ -320,7 +329,7 @@ export class TransportJudge {
     return messages;
   }
 
-  #broken(rule: TransportRule, detail: string): void {
+  #reportViolation(rule: TransportRule, detail: string): void {
     this.#timeline.fail(new RuleBroken("ghost", rule, detail));
   }
 }

@@ -19,26 +19,27 @@ export interface BusyMachine {
  * then.
  */
 const LONG_STALL_MS = 100;
-const LONG_STALLS_MS = 300;
+const LONG_STALLS_TOTAL_MS = 300;
 
 /** Load is sustained if the delays exceed both this fraction of the run and the usual delay at replica startup. */
-const STEADY_SHARE = 0.05;
+const SUSTAINED_FRACTION = 0.05;
 const STARTUP_MS = 750;
 
 /** Short delays disturb the replicas' timers only when they add up to this share of the time. */
-const DISTURBING_SHARE = 0.25;
+const DISRUPTIVE_FRACTION = 0.25;
 
 /** The runner may record a delay up to this long after it occurred. */
-const RECORDED_MS = 1000;
+const RECORDING_DELAY_MS = 1000;
 
 /** Returns undefined if the runner had no significant delays, or if the trace does not record them. */
-export function busyMachineOf(recording: Recording): BusyMachine | undefined {
+export function detectBusyMachine(recording: Recording): BusyMachine | undefined {
   const { endedAt } = recording;
-  const stalls = latenessIn(recording, { from: 0, to: Infinity });
+  const stalls = stallsIn(recording, { from: 0, to: Infinity });
   const totalMs = stalls.reduce((sum, stall) => sum + stall.totalMs, 0);
   const longestMs = stalls.reduce((longest, stall) => Math.max(longest, stall.longestMs), 0);
   const stalledMs = stalls.reduce((sum, stall) => sum + (stall.longestMs < LONG_STALL_MS ? 0 : stall.longestMs), 0);
-  if (stalledMs < LONG_STALLS_MS && totalMs < Math.max(STARTUP_MS, STEADY_SHARE * endedAt)) return undefined;
+  if (stalledMs < LONG_STALLS_TOTAL_MS && totalMs < Math.max(STARTUP_MS, SUSTAINED_FRACTION * endedAt))
+    return undefined;
   const text = [
     `The machine was busy: the runner was held up for ${durationText(totalMs)} of ${durationText(endedAt)}, and for up to ${durationText(longestMs)} at a time.`,
     "Load can cause extra elections, slow responses, and messages that arrive before a replica's hello. The report " +
@@ -53,15 +54,15 @@ export function busyMachineOf(recording: Recording): BusyMachine | undefined {
  * the delays add up to a large fraction of it.
  */
 export function canLoadExplain(recording: Recording, { from, to }: Period): boolean {
-  const stalls = latenessIn(recording, { from: from - LONG_STALL_MS, to: to + RECORDED_MS });
+  const stalls = stallsIn(recording, { from: from - LONG_STALL_MS, to: to + RECORDING_DELAY_MS });
   const totalMs = stalls.reduce((sum, stall) => sum + stall.totalMs, 0);
   return (
     stalls.some(({ longestMs }) => longestMs >= Math.max(LONG_STALL_MS, (to - from) / 2)) ||
-    totalMs >= DISTURBING_SHARE * (to - from + RECORDED_MS)
+    totalMs >= DISRUPTIVE_FRACTION * (to - from + RECORDING_DELAY_MS)
   );
 }
 
-function latenessIn({ events }: Recording, { from, to }: Period): readonly Omit<BusyMachine, "text">[] {
+function stallsIn({ events }: Recording, { from, to }: Period): readonly Omit<BusyMachine, "text">[] {
   return events
     .filter((event) => event.type === "annotation")
     .flatMap(({ at, replica, lateness }) =>

@@ -12,7 +12,7 @@ import {
   partitionMoment,
   possibleVoters,
 } from "./leadership.ts";
-import { type AnsweredOperation, answered, isUnconfirmed, putMoment, requestLabel } from "./replication.ts";
+import { type AnsweredOperation, answeredOperations, isUnconfirmed, putMoment, requestLabel } from "./replication.ts";
 
 /** Finds the first leader that cannot have received votes from a majority. */
 export function minorityLeader(recording: Recording, leaderships: readonly LeadershipSpan[]): RuleFinding | undefined {
@@ -38,7 +38,7 @@ export function minorityLeader(recording: Recording, leaderships: readonly Leade
 
 /** Finds a replica that granted its vote to two candidates in one term. */
 export function doubleVote(recording: Recording): RuleFinding | undefined {
-  const firsts = new Map<string, RecordedPeerMessage>();
+  const firstVotes = new Map<string, RecordedPeerMessage>();
   const votes = recording.peers.filter(
     (one) =>
       one.kind === "vote" &&
@@ -50,8 +50,8 @@ export function doubleVote(recording: Recording): RuleFinding | undefined {
   for (const vote of votes) {
     const { from: voter, event } = vote;
     const term = vote.request?.term;
-    const first = firsts.get(`${voter}/${term}`) ?? vote;
-    firsts.set(`${voter}/${term}`, first);
+    const first = firstVotes.get(`${voter}/${term}`) ?? vote;
+    firstVotes.set(`${voter}/${term}`, first);
     if (term === undefined || first.to === vote.to) continue;
     const restart = restartBetween(recording, first, vote);
     return {
@@ -89,7 +89,7 @@ export function twoLeaders(leaderships: readonly LeadershipSpan[]): RuleFinding 
 }
 
 /** Finds a replica whose term decreased, because it accepted a request from an older term or was restarted. */
-export function olderTerm(recording: Recording): RuleFinding | undefined {
+export function decreasedTerm(recording: Recording): RuleFinding | undefined {
   const highest = new Map<string, RecordedPeerMessage>();
   for (const message of recording.peers) {
     const { from, kind, isAnswer, isYes, term, at, event, type } = message;
@@ -176,14 +176,14 @@ function ignoredHigherTerm(recording: Recording, leadership: LeadershipSpan): St
   if (higher === undefined || last === undefined) return undefined;
   const informedAt = vote?.at ?? higher.arrivedAt;
   if (last.at - informedAt < BACKLOG_MS) return undefined;
-  const heard = `A message with term ${higher.term} from ${higher.from} reached ${leader} at ${seconds(higher.arrivedAt)}${vote ? ", and it granted its vote" : ""}.`;
+  const arrivalText = `A message with term ${higher.term} from ${higher.from} reached ${leader} at ${seconds(higher.arrivedAt)}${vote ? ", and it granted its vote" : ""}.`;
   const text = `${leader} still sent AppendEntries${inTerm(last)} at ${seconds(last.at)}.`;
   return {
     kind: "no-step-down",
     title: `${leader} kept leading after a higher term had reached it`,
-    proof: `${heard} ${text}`,
+    proof: `${arrivalText} ${text}`,
     steps: [
-      { event: higher.arrived, name: "Higher term", text: heard, isBroken: true },
+      { event: higher.arrived, name: "Higher term", text: arrivalText, isBroken: true },
       { event: last.event, name: "Still leading", text },
     ],
     ...(!vote && { evidence: "The only other explanation is a long backlog of unread messages." }),
@@ -196,7 +196,7 @@ function ignoredHigherTerm(recording: Recording, leadership: LeadershipSpan): St
 export function outdatedLeader(
   recording: Recording,
   leaderships: readonly LeadershipSpan[],
-  puts = answered(recording, "put"),
+  puts = answeredOperations(recording, "put"),
 ): RuleFinding | undefined {
   for (const leadership of leaderships) {
     const { leader, campaign, event } = leadership;
@@ -212,7 +212,7 @@ export function outdatedLeader(
       .filter(({ kind, isYes, to }) => kind === "vote" && isYes === true && to === leader);
     const vote = votes.find(({ from }) => holders.includes(from));
     const text = `${leader} began to lead${inTerm(leadership)} at ${seconds(leadership.from)}. It had not received that put in any valid AppendEntries request.`;
-    const voted = vote && `${vote.from}, which had received the put, voted for ${leader}.`;
+    const voteText = vote && `${vote.from}, which had received the put, voted for ${leader}.`;
     return {
       kind: "vote-without-log-check",
       title: `${leader} was elected without an acknowledged put`,
@@ -220,11 +220,11 @@ export function outdatedLeader(
       steps: [
         partitionMoment(recording, leader, put.ok.at),
         putMoment(put),
-        vote && { event: vote.event, name: "Vote", text: voted ?? "" },
+        vote && { event: vote.event, name: "Vote", text: voteText ?? "" },
         { event, name: "New leader", text, isBroken: true },
       ],
       evidence:
-        voted ?? "A majority may have stored the put, and a candidate needs at least one vote from that majority.",
+        voteText ?? "A majority may have stored the put, and a candidate needs at least one vote from that majority.",
       candidates: ["commit-quorum", "election-quorum"],
     };
   }
@@ -246,16 +246,16 @@ export function lacks(
   });
 }
 
-function termAt(recording: Recording, { from, at }: { from: string; at: number }, unknown = Infinity): number {
-  return recording.inferredLane(from).at(at)?.term ?? unknown;
+function termAt(recording: Recording, { from, at }: { from: string; at: number }, fallback = Infinity): number {
+  return recording.inferredLane(from).at(at)?.term ?? fallback;
 }
 
 function voteRequestMoment(campaign: RecordedPeerMessage) {
   return { event: campaign.event, name: "Election", text: `${campaign.from} asked for votes${inTerm(campaign)}.` };
 }
 
-function restartBetween({ lifeEvents }: Recording, first: RecordedPeerMessage, second: RecordedPeerMessage) {
-  const restart = lifeEvents.find(
+function restartBetween({ lifecycleEvents }: Recording, first: RecordedPeerMessage, second: RecordedPeerMessage) {
+  const restart = lifecycleEvents.find(
     ({ type, replica, event }) =>
       type === "restart" && replica === first.from && event > first.event && event < second.event,
   );

@@ -12,22 +12,22 @@ export interface PrintedException {
 }
 
 /** Python prints the innermost frame last, and then the exception. */
-const PYTHON_BEGINNING = "Traceback (most recent call last):";
-const PYTHON_PLACE = /^\s+File "(?:.*[/\\])?(?<file>[^"/\\]+)", line (?<line>\d+)(?:, in (?<name>\S+))?/;
+const PYTHON_HEADER = "Traceback (most recent call last):";
+const PYTHON_FRAME = /^\s+File "(?:.*[/\\])?(?<file>[^"/\\]+)", line (?<line>\d+)(?:, in (?<name>\S+))?/;
 
 /**
  * Node, Java and Go print the exception first, and then the innermost frame: "at put (/x/kv.js:12:5)", "at
  * Kv.put(Kv.java:12)" or "/x/kv.go:12".
  */
-const NEXT_PLACE =
+const STACK_FRAME =
   /^\s+(?:at )?(?:(?<name>\S.*?) ?\()?(?:.*[/\\])?(?<file>[^\s()/\\]+\.\w+):(?<line>\d+)(?::\d+)?\)?(?: \+0x\w+)?$/;
 const HEADLINE = /^(?:panic: |fatal error: |Exception in thread |[\w.$]*(?:Error|Exception)\b)/;
 
 /** Rust prints the location first, and the message on the next line. */
-const RUST_PLACE = /^thread '.* panicked at (?:.*[/\\])?(?<file>[^/\\]+):(?<line>\d+):\d+:$/;
+const RUST_PANIC = /^thread '.* panicked at (?:.*[/\\])?(?<file>[^/\\]+):(?<line>\d+):\d+:$/;
 
 /** The maximum number of exceptions to keep. Any further ones are likely to be repeats. */
-const KEPT_MAX = 1000;
+const EXCEPTIONS_MAX = 1000;
 
 /** A stack trace whose last line has not been seen yet. */
 interface OpenTrace {
@@ -39,7 +39,7 @@ interface OpenTrace {
 
 /** The exceptions of all replicas. */
 export class Exceptions {
-  readonly #found: PrintedException[] = [];
+  readonly #exceptions: PrintedException[] = [];
   readonly #open = new Map<string, OpenTrace>();
 
   /** Processes the next line that a replica printed. */
@@ -47,17 +47,17 @@ export class Exceptions {
     if (stream !== "stderr") return;
     const trace = this.#open.get(replica);
     // A syntax error has no "Traceback" line.
-    if (text.trimStart() === PYTHON_BEGINNING || (trace === undefined && PYTHON_PLACE.test(text))) {
-      this.#open.set(replica, { at, text: undefined, place: placeIn(PYTHON_PLACE, text) });
-    } else if (RUST_PLACE.test(text)) {
-      this.#open.set(replica, { at, text: undefined, place: placeIn(RUST_PLACE, text) });
+    if (text.trimStart() === PYTHON_HEADER || (trace === undefined && PYTHON_FRAME.test(text))) {
+      this.#open.set(replica, { at, text: undefined, place: parseLocation(PYTHON_FRAME, text) });
+    } else if (RUST_PANIC.test(text)) {
+      this.#open.set(replica, { at, text: undefined, place: parseLocation(RUST_PANIC, text) });
     } else if (trace !== undefined && trace.text === undefined) {
-      if (/^\s/.test(text)) trace.place = placeIn(PYTHON_PLACE, text) ?? trace.place;
+      if (/^\s/.test(text)) trace.place = parseLocation(PYTHON_FRAME, text) ?? trace.place;
       else if (text !== "") this.#close(replica, { ...trace, text });
     } else if (HEADLINE.test(text)) {
       this.#open.set(replica, { at, text, place: undefined });
     } else if (trace?.text !== undefined) {
-      const place = placeIn(NEXT_PLACE, text);
+      const place = parseLocation(STACK_FRAME, text);
       // A stack that has only Node's own frames ends with Node's version.
       if (place !== undefined || text.startsWith("Node.js v"))
         this.#close(replica, { ...trace, text: trace.text, place });
@@ -66,21 +66,21 @@ export class Exceptions {
 
   /** The first exception of any replica. */
   get first(): PrintedException | undefined {
-    return this.#found[0];
+    return this.#exceptions[0];
   }
 
   /** The last exception that the replica printed within a second of a time. */
   near({ replica, at }: { readonly replica: string; readonly at: number }): PrintedException | undefined {
-    return this.#found.findLast((one) => one.replica === replica && Math.abs(one.at - at) < 1000);
+    return this.#exceptions.findLast((one) => one.replica === replica && Math.abs(one.at - at) < 1000);
   }
 
   #close(replica: string, { at, text, place }: OpenTrace & { readonly text: string }): void {
     this.#open.delete(replica);
-    if (this.#found.length < KEPT_MAX) this.#found.push({ replica, at, text, place });
+    if (this.#exceptions.length < EXCEPTIONS_MAX) this.#exceptions.push({ replica, at, text, place });
   }
 }
 
-function placeIn(pattern: RegExp, text: string): string | undefined {
+function parseLocation(pattern: RegExp, text: string): string | undefined {
   const { file, line, name } = pattern.exec(text)?.groups ?? {};
   if (file === undefined) return undefined;
   return `${file}, line ${line}${name === undefined ? "" : `, in ${name}`}`;

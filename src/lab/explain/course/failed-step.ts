@@ -13,18 +13,18 @@ export function causesOfStep(recording: Recording): readonly Cause[] {
   const [failure] = recording.violations;
   if (failure === undefined) return [];
   const { rule, detail } = failure.violation;
-  const wrong = failingGetOf(recording);
+  const wrongGet = failingGetOf(recording);
   const proof = annotations(recording, STEP_TOPICS.proof)[0]?.text;
   const finding = proof === undefined ? undefined : findingOfProof(recording, proof);
-  const saw = { event: (wrong?.get.ok ?? failure).event, name: "Saw", text: detail, isBroken: true };
-  const staged = annotations(recording, STEP_TOPICS.staged).map((moment) => ({ ...moment, name: "Staged" }));
+  const observation = { event: (wrongGet?.get.ok ?? failure).event, name: "Saw", text: detail, isBroken: true };
+  const setupMoments = annotations(recording, STEP_TOPICS.staged).map((moment) => ({ ...moment, name: "Staged" }));
   // The viewer draws only the events that a moment refers to. The moments are listed by importance.
   const moments = [
     ...(finding?.steps ?? []),
     // If only the trace showed the failure, the step's own observation merely repeats the proof.
-    finding !== undefined && detail === proof ? undefined : saw,
-    ...staged.toReversed(),
-    ...(wrong === undefined ? [] : missedPutMoments(recording, wrong)),
+    finding !== undefined && detail === proof ? undefined : observation,
+    ...setupMoments.toReversed(),
+    ...(wrongGet === undefined ? [] : missedPutMoments(recording, wrongGet)),
   ];
   const cause = causeOf(recording, {
     kind: "failed-step",

@@ -31,19 +31,19 @@ export interface RuleFinding {
 }
 
 /** A request that never got an `ok`, and its last attempt. */
-export interface Unanswered {
+export interface UnansweredRequest {
   readonly request: TracedOperation;
   readonly last: RequestAttempt;
 }
 
 /** A finding that can leave requests unanswered. */
 export interface StallFinding extends RuleFinding {
-  readonly explains: (unanswered: Unanswered) => boolean;
+  readonly explains: (unanswered: UnansweredRequest) => boolean;
 }
 
 /** A finding with the requests that it explains. */
-export interface ClaimingFinding extends RuleFinding {
-  readonly requests: readonly Unanswered[];
+export interface FindingWithRequests extends RuleFinding {
+  readonly requests: readonly UnansweredRequest[];
 }
 
 export interface RankedFinding extends RuleFinding {
@@ -66,8 +66,8 @@ export interface Moment {
 export const STEPS_MAX = 5;
 
 /** The time shown around a step, and around a cause in the log. */
-const STEP_MS = 15;
-const LOG_MS = 300;
+const STEP_MARGIN_MS = 15;
+const LOG_MARGIN_MS = 300;
 
 type CauseFacts = Omit<Cause, "text" | "show">;
 
@@ -94,7 +94,7 @@ export function causeOf(recording: Recording, finding: RuleFinding): Cause {
     ...cause,
     text: causeText(cause),
     ...(stderr.length > 0 && { stderr }),
-    show: { from: Math.max(0, at - LOG_MS), to: at + LOG_MS, replicas: [...new Set(replicas)].sort() },
+    show: { from: Math.max(0, at - LOG_MARGIN_MS), to: at + LOG_MARGIN_MS, replicas: [...new Set(replicas)].sort() },
   };
 }
 
@@ -103,15 +103,15 @@ function storySteps(recording: Recording, finding: RuleFinding): readonly StoryS
   return finding.steps
     .filter((moment) => moment !== undefined)
     .toSorted((one, other) => one.event - other.event)
-    .filter(({ event }, place, all) => event !== all[place + 1]?.event)
+    .filter(({ event }, index, all) => event !== all[index + 1]?.event)
     .slice(-STEPS_MAX)
     .map((moment) => toStoryStep(recording, moment));
 }
 
 /** Splits advice such as "Reset the timer (§5.2)." into its sentence and the section of the paper. */
 function adviceFor({ kind, advice }: RuleFinding): Cause["advice"] {
-  const usual = isMistake(kind) ? mistakeOf(kind).advice : undefined;
-  const [, text, section] = /^(.*?)(?: \(([^()]+)\))?\.$/.exec(advice ?? usual ?? "") ?? [];
+  const defaultAdvice = isMistake(kind) ? mistakeOf(kind).advice : undefined;
+  const [, text, section] = /^(.*?)(?: \(([^()]+)\))?\.$/.exec(advice ?? defaultAdvice ?? "") ?? [];
   if (text === undefined) return undefined;
   return { text: `${text}.`, ...(section && { rule: `Raft ${section}` }) };
 }
@@ -135,9 +135,9 @@ function describeSuspicion(
   { peers }: Recording,
   kind: MistakeKind,
 ): { readonly mistake: string; readonly check: string } {
-  const { mistake, step: usual, check } = mistakeOf(kind);
+  const { mistake, step: defaultStep, check } = mistakeOf(kind);
   // If no leader was ever elected, `re-elect` cannot run, so suggest `elect`.
-  const step = usual === "re-elect" && !peers.some(isAppend) ? "elect" : usual;
+  const step = defaultStep === "re-elect" && !peers.some(isAppend) ? "elect" : defaultStep;
   return { mistake, check: step === undefined ? check : `run “keelson course steps ${step}”, or ${check}` };
 }
 
@@ -145,12 +145,14 @@ function toStoryStep(recording: Recording, { text, since, ...moment }: Moment): 
   const event = recording.event(moment.event);
   const { at } = event;
   const row = "id" in event ? recording.messages.rowOf(event.id) : undefined;
-  const shown = { at, from: Math.max(0, (since ?? at) - STEP_MS), to: at + STEP_MS };
-  return { ...(row !== undefined && { messages: [row] }), ...moment, ...shown, text: say`${text}` };
+  const timeRange = { at, from: Math.max(0, (since ?? at) - STEP_MARGIN_MS), to: at + STEP_MARGIN_MS };
+  return { ...(row !== undefined && { messages: [row] }), ...moment, ...timeRange, text: say`${text}` };
 }
 
 /** The first finding of each kind. Findings of unknown kind differ by their titles. */
-export function distinct<Finding extends RuleFinding>(findings: readonly (Finding | undefined)[]): readonly Finding[] {
+export function distinctFindings<Finding extends RuleFinding>(
+  findings: readonly (Finding | undefined)[],
+): readonly Finding[] {
   const found = findings.filter((finding) => finding !== undefined);
   const groups = Map.groupBy(found, ({ kind, title }) => (kind === "unknown" ? title : kind));
   return [...groups.values()].flatMap((same) => same.slice(0, 1));

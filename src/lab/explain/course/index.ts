@@ -1,13 +1,13 @@
 // The entry point of the diagnosis. It applies every rule to a course run's trace, and orders the findings by how much
 // they explain.
-import { finish, type Steps } from "../../../base/index.ts";
+import { runAllSteps, type Steps } from "../../../base/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { count } from "../text/words.ts";
-import { busyMachineOf } from "./busy-machine.ts";
+import { detectBusyMachine } from "./busy-machine.ts";
 import type { Diagnosis } from "./diagnosis.ts";
-import { doubleVote, minorityLeader, noStepDown, olderTerm, outdatedLeader, twoLeaders } from "./elections.ts";
+import { decreasedTerm, doubleVote, minorityLeader, noStepDown, outdatedLeader, twoLeaders } from "./elections.ts";
 import { causesOfStep } from "./failed-step.ts";
-import { causeOf, distinct, type RankedFinding, type RuleFinding } from "./finding.ts";
+import { causeOf, distinctFindings, type RankedFinding, type RuleFinding } from "./finding.ts";
 import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
 import { isMistake } from "./mistakes.ts";
 import { crashes, earlyMessage, isStorm, messageCount, protocolViolations } from "./processes.ts";
@@ -21,27 +21,27 @@ import { explainWrongGets } from "./wrong-gets.ts";
 const RESPONSE_BLOCKING_RULES = ["incorrect-message", "not-utf8", "never-said-hello"];
 
 /** A commit without a majority can make a lost put look like one of these. */
-const LOSSES = ["entries-not-applied", "vote-without-log-check"];
+const LOST_PUT_KINDS = ["entries-not-applied", "vote-without-log-check"];
 
 /** The number of unnecessary elections that is reported even in a run with injected faults. */
-const CONSTANT_ELECTIONS = 15;
+const EXCESSIVE_ELECTIONS = 15;
 
 const diagnoses = new WeakMap<Recording, { readonly eventCount: number; readonly diagnosis: Diagnosis }>();
 
 /** The verdict of a recorded run and its causes. Only course runs have causes. */
 export function diagnose(recording: Recording): Diagnosis {
-  return finish(diagnosing(recording));
+  return runAllSteps(diagnoseInSteps(recording));
 }
 
-export function* diagnosing(recording: Recording): Steps<Diagnosis> {
+export function* diagnoseInSteps(recording: Recording): Steps<Diagnosis> {
   const { eventCount } = recording;
   const known = diagnoses.get(recording);
   if (known?.eventCount === eventCount) return known.diagnosis;
-  yield* recording.completing();
+  yield* recording.completeInSteps();
   const failures = failuresOf(recording);
   const verdict = verdictOf(recording);
   // A step records the cause of its failure, and already accounts for the runner's stalls.
-  const explanation = recording.isOfStep ? { causes: causesOfStep(recording) } : yield* explainRun(recording);
+  const explanation = recording.isCourseStep ? { causes: causesOfStep(recording) } : yield* explainRun(recording);
   const diagnosis = { verdict, failures, ...explanation };
   diagnoses.set(recording, { eventCount, diagnosis });
   return diagnosis;
@@ -66,12 +66,12 @@ function failuresOf({ verdict, violations }: Recording): readonly string[] {
  * findings are reported without blaming the replica.
  */
 function* explainRun(recording: Recording): Steps<Pick<Diagnosis, "busyMachine" | "causes">> {
-  const busyMachine = busyMachineOf(recording);
-  const isExcused = ({ mayBeLoad = false }: RuleFinding): boolean => mayBeLoad && busyMachine !== undefined;
-  const found = recording.isOfCourse ? yield* collectFindings(recording) : [];
+  const busyMachine = detectBusyMachine(recording);
+  const isExplainedByLoad = ({ mayBeLoad = false }: RuleFinding): boolean => mayBeLoad && busyMachine !== undefined;
+  const found = recording.isCourseRun ? yield* collectFindings(recording) : [];
   const findings = recording.verdict?.passed
-    ? found.filter((finding) => !isExcused(finding)).map(withoutGuess)
-    : found.map((finding) => (isExcused(finding) ? withoutBlame(finding) : finding));
+    ? found.filter((finding) => !isExplainedByLoad(finding)).map(withoutGuess)
+    : found.map((finding) => (isExplainedByLoad(finding) ? withoutBlame(finding) : finding));
   return { ...(busyMachine && { busyMachine }), causes: findings.map((finding) => causeOf(recording, finding)) };
 }
 
@@ -83,33 +83,35 @@ function* collectFindings(recording: Recording): Steps<readonly RuleFinding[]> {
   const leaderships = leadershipsOf(recording);
   const election = minorityLeader(recording, leaderships) ?? doubleVote(recording) ?? twoLeaders(leaderships);
   yield;
-  const unsafe =
+  const safetyViolation =
     election ?? noReplication(recording) ?? earlyAnswers(recording) ?? outdatedLeader(recording, leaderships);
-  const brokenRules = [unsafe, olderTerm(recording), noStepDown(recording, leaderships)];
+  const brokenRules = [safetyViolation, decreasedTerm(recording), noStepDown(recording, leaderships)];
   const remarks = [
     blockingReceive(recording),
-    needlessElections(recording, leaderships, CONSTANT_ELECTIONS),
+    needlessElections(recording, leaderships, EXCESSIVE_ELECTIONS),
     earlyMessage(recording),
   ];
   yield;
-  if (recording.verdict?.passed) return distinct([...brokenRules, ...lostCreditFindings(recording), ...remarks]);
+  if (recording.verdict?.passed)
+    return distinctFindings([...brokenRules, ...lostCreditFindings(recording), ...remarks]);
 
   const fatalErrors = fatalErrorsOf(recording);
-  const wrong = wrongAnswers(recording, leaderships, unsafe);
+  const wrong = wrongAnswers(recording, leaderships, safetyViolation);
   yield;
   const missing = missingAnswers(recording, leaderships, fatalErrors);
   const ranked = [...wrong, ...missing].toSorted((one, other) => other.failedRequests - one.failedRequests);
   const storm = isStorm(recording) ? messageCount(recording) : undefined;
   const proven = brokenRules.filter((finding) => finding?.evidence === undefined);
-  const findings = [...fatalErrors, ...distinct([...ranked, storm, ...proven])];
-  if (findings.length === 0 && verdictOf(recording) === "failed") findings.push(unsafe ?? unexplained(recording));
+  const findings = [...fatalErrors, ...distinctFindings([...ranked, storm, ...proven])];
+  if (findings.length === 0 && verdictOf(recording) === "failed")
+    findings.push(safetyViolation ?? unexplained(recording));
   const isNew = ({ title }: RuleFinding): boolean => findings.every((finding) => finding.title !== title);
-  return [...findings, ...distinct(remarks).filter(isNew)];
+  return [...findings, ...distinctFindings(remarks).filter(isNew)];
 }
 
 /** Crashes and protocol violations, each of which fails a run by itself. */
 function fatalErrorsOf(recording: Recording): readonly RuleFinding[] {
-  const early = hasBroken(recording, ["message-before-hello"]) ? earlyMessage(recording) : undefined;
+  const early = hasViolated(recording, ["message-before-hello"]) ? earlyMessage(recording) : undefined;
   return [...crashes(recording), ...protocolViolations(recording), ...(early ? [early] : [])];
 }
 
@@ -123,7 +125,7 @@ function missingAnswers(
   fatalErrors: readonly RuleFinding[],
 ): readonly RankedFinding[] {
   const hasStorm = isStorm(recording);
-  if (hasBroken(recording, RESPONSE_BLOCKING_RULES) || !(hasStorm || lacksProgress(recording))) return [];
+  if (hasViolated(recording, RESPONSE_BLOCKING_RULES) || !(hasStorm || lacksProgress(recording))) return [];
   const stalls = stallsOf(recording, leaderships);
   if (fatalErrors.length === 0 && !hasStorm) return stalls;
   return stalls.filter(({ kind, candidates }) => kind !== "unknown" || candidates !== undefined);
@@ -133,26 +135,27 @@ function missingAnswers(
 function wrongAnswers(
   recording: Recording,
   leaderships: readonly LeadershipSpan[],
-  unsafe: RuleFinding | undefined,
+  safetyViolation: RuleFinding | undefined,
 ): readonly RankedFinding[] {
   const read = explainWrongGets(recording, leaderships);
   if (read === undefined) return [];
-  const isMisread = read.kind === "unknown" || (unsafe?.kind === "commit-quorum" && LOSSES.includes(read.kind));
-  const cause = isMisread ? (unsafe ?? olderTerm(recording) ?? read) : read;
+  const isInconclusive =
+    read.kind === "unknown" || (safetyViolation?.kind === "commit-quorum" && LOST_PUT_KINDS.includes(read.kind));
+  const cause = isInconclusive ? (safetyViolation ?? decreasedTerm(recording) ?? read) : read;
   return [{ ...cause, failedRequests: read.failedRequests }];
 }
 
-function hasBroken({ violations }: Recording, rules: readonly string[]): boolean {
+function hasViolated({ violations }: Recording, rules: readonly string[]): boolean {
   return violations.some(({ violation }) => rules.includes(violation.rule));
 }
 
 /** Explains the metrics in which a passed run missed full credit. The runner itself warns about duplicate responses. */
 function lostCreditFindings(recording: Recording): readonly (RuleFinding | undefined)[] {
-  const isLost = (name: string): boolean | undefined =>
+  const lostCredit = (name: string): boolean | undefined =>
     recording.verdict?.scores?.some(({ metric, tier }) => metric === name && (tier === "partial" || tier === "none"));
   return [
-    ...(isLost("failures") ? [failAnswers(recording), ...rankStalls(recording, [])] : []),
-    isLost("total_msgs") ? messageCount(recording) : undefined,
+    ...(lostCredit("failures") ? [failAnswers(recording), ...rankStalls(recording, [])] : []),
+    lostCredit("total_msgs") ? messageCount(recording) : undefined,
   ];
 }
 

@@ -1,7 +1,7 @@
 // Campaigns and leaderships, inferred from the messages of a recording.
 import type { LaneSpan } from "../recording/lanes.ts";
 import { isAppend, isVoteRequest, type RecordedPeerMessage } from "../recording/peer-messages.ts";
-import { majoritySize, sideOf } from "../recording/reach.ts";
+import { majoritySize, reachableFrom } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import type { Moment } from "./finding.ts";
 
@@ -53,10 +53,10 @@ export function campaignsOf({ peers }: Recording): readonly RecordedPeerMessage[
 export function possibleVoters(recording: Recording, campaign: RecordedPeerMessage, until: number): readonly string[] {
   // The candidate may have counted a vote from an earlier election, so include every message that arrived after this
   // election started.
-  const heard = recording.peers.filter(
+  const received = recording.peers.filter(
     ({ to, arrived }) => to === campaign.from && arrived > campaign.event && arrived < until,
   );
-  const votes = heard.filter((one) => one.isYes !== false && !isVoteRequest(one) && !isAppend(one));
+  const votes = received.filter((one) => one.isYes !== false && !isVoteRequest(one) && !isAppend(one));
   return [...new Set([campaign.from, ...votes.map(({ from }) => from)])].sort();
 }
 
@@ -76,7 +76,7 @@ export function isRunning(recording: Recording, replica: string, at: number): bo
 
 /** Whether a replica runs, and is connected to enough running replicas to form a majority. */
 export function hasMajority(recording: Recording, replica: string, at: number): boolean {
-  const side = sideOf(recording.partitions.at(at), replica, recording.replicas).filter((id) =>
+  const side = reachableFrom(recording.partitions.at(at), replica, recording.replicas).filter((id) =>
     isRunning(recording, id, at),
   );
   return side.includes(replica) && side.length >= majoritySize(recording.replicas.length);
@@ -96,7 +96,7 @@ export function leadershipMoment(leadership: LeadershipSpan): Moment {
 
 /** The partition that leaves a replica without a majority at a time. */
 export function partitionMoment({ partitions }: Recording, replica: string, at: number): Moment | undefined {
-  const cut = partitions.at(at);
-  if (cut?.withoutMajority.has(replica) !== true) return undefined;
-  return { event: cut.event, name: "Cut", text: `A partition cut ${replica} off from the majority.` };
+  const partition = partitions.at(at);
+  if (partition?.withoutMajority.has(replica) !== true) return undefined;
+  return { event: partition.event, name: "Cut", text: `A partition cut ${replica} off from the majority.` };
 }

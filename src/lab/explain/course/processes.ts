@@ -11,7 +11,7 @@ import { stderrTail } from "./stderr-tail.ts";
 const TOO_LONG = /message too long|EMSGSIZE|message too large/i;
 const BAD_JSON = /JSON|unterminated string|unexpected end/i;
 
-const EARLY = "message-before-hello";
+const BEFORE_HELLO_RULE = "message-before-hello";
 
 /** Replicas should send nothing but their hello for this long. */
 const QUIET_START_MS = 2000;
@@ -26,7 +26,7 @@ const SILENT_MS = 3000;
 /** Returns one finding for each distinct exception or exit reason. */
 export function crashes(recording: Recording): readonly RuleFinding[] {
   const exceptions = exceptionsOf(recording);
-  const all = recording.lifeEvents.flatMap((change) => {
+  const all = recording.lifecycleEvents.flatMap((change) => {
     const crash = recording.event(change.event);
     const exception = exceptions.near(change);
     return crash.type === "crash"
@@ -54,11 +54,11 @@ export function crashes(recording: Recording): readonly RuleFinding[] {
 
 /** Finds a "message too long" error in the replicas' output. */
 export function oversizedMessages(recording: Recording): StallFinding | undefined {
-  const place = recording.events.findIndex((each) => each.type === "replica-output" && TOO_LONG.test(each.text));
-  const printed = recording.events[place];
+  const index = recording.events.findIndex((each) => each.type === "replica-output" && TOO_LONG.test(each.text));
+  const printed = recording.events[index];
   if (printed?.type !== "replica-output") return undefined;
   const text = `${printed.replica} printed at ${seconds(printed.at)}: ${printed.text.trim()}`;
-  const steps = [{ event: place + 1, name: "Too long", text, isBroken: true }];
+  const steps = [{ event: index + 1, name: "Too long", text, isBroken: true }];
   const [title, evidence] = [
     `${printed.replica} reported an oversized message`,
     "Sockets report this error when a datagram is too large.",
@@ -80,14 +80,14 @@ export function silentReplica(recording: Recording): StallFinding | undefined {
   for (const replica of replicas.filter((id) => isRunning(recording, id, end))) {
     const last = events.findLastIndex((each) => each.type === "send" && each.from === replica) + 1;
     const ignored = events.slice(last).flatMap((each) => (each.type === "deliver" && each.to === replica ? each : []));
-    const asked = ignored.filter(({ from }) => !replicas.includes(from));
+    const clientRequests = ignored.filter(({ from }) => !replicas.includes(from));
     const at = events[last - 1]?.at ?? 0;
-    if (recording.lifeEvents.some((change) => change.replica === replica && change.event > last)) continue;
+    if (recording.lifecycleEvents.some((change) => change.replica === replica && change.event > last)) continue;
     // A recording may skip the answers in a redirect loop.
     if (operations.all.some(({ attempts }) => (attempts[ATTEMPTS_MAX - 1]?.at ?? 0) > at)) continue;
     const exception = exceptionsOf(recording).near({ replica, at });
     // A follower need not answer heartbeats, and it may hold requests while it hears no leader.
-    const hasExcuse = !exception && (asked.length === 0 || asked.length === ignored.length);
+    const hasExcuse = !exception && (clientRequests.length === 0 || clientRequests.length === ignored.length);
     if (ignored.length < IGNORED_MIN || end - at < SILENT_MS || hasExcuse) continue;
     const text = `${replica} sent nothing after ${last ? seconds(at) : "its hello"}, although ${ignored.length} messages reached it.`;
     return {
@@ -109,7 +109,7 @@ export function silentReplica(recording: Recording): StallFinding | undefined {
 export function protocolViolations(recording: Recording): readonly RuleFinding[] {
   const violations = recording.violations.filter(
     ({ event, violation }) =>
-      !["died", "no-replica-left", "redirect-storm", EARLY].includes(violation.rule) &&
+      !["died", "no-replica-left", "redirect-storm", BEFORE_HELLO_RULE].includes(violation.rule) &&
       !(violation.rule === "correct answers" && recording.event(event - 1).type === "client-return"),
   );
   return [...Map.groupBy(violations, ({ violation }) => violation.rule).values()].flatMap(([first]) => {
@@ -123,18 +123,19 @@ export function protocolViolations(recording: Recording): readonly RuleFinding[]
 
 /** The first message to a replica that had not said hello. With --lenient, the runner records it as a warning. */
 export function earlyMessage({ events }: Recording): RuleFinding | undefined {
-  const place = events.findIndex(
+  const index = events.findIndex(
     (each) =>
-      (each.type === "violation" && each.rule === EARLY) || (each.type === "annotation" && each.topic === EARLY),
+      (each.type === "violation" && each.rule === BEFORE_HELLO_RULE) ||
+      (each.type === "annotation" && each.topic === BEFORE_HELLO_RULE),
   );
-  const remark = events[place];
+  const remark = events[index];
   if (remark?.type !== "violation" && remark?.type !== "annotation") return undefined;
   const text = `At ${seconds(remark.at)}, ${remark.replica}: ${remark.type === "violation" ? remark.detail : remark.text}.`;
   return {
     kind: "protocol",
-    title: `The rule “${EARLY}” was broken`,
+    title: `The rule “${BEFORE_HELLO_RULE}” was broken`,
     proof: text,
-    steps: [{ event: place + 1, name: "Rule broken", text, isBroken: true }],
+    steps: [{ event: index + 1, name: "Rule broken", text, isBroken: true }],
     mayBeLoad: remark.at >= QUIET_START_MS,
     advice: "Say hello as soon as the replica starts, and send nothing else for 2 s, because others may start later.",
   };
@@ -148,10 +149,10 @@ export function isStorm({ events }: Recording): boolean {
 /** Reports the most frequent type of message between replicas. */
 export function messageCount(recording: Recording): RuleFinding | undefined {
   const { peers, endedAt } = recording;
-  const most = mostCommon(peers, ({ type }) => type);
-  const example = most[most.length >> 1];
+  const commonest = mostCommon(peers, ({ type }) => type);
+  const example = commonest[commonest.length >> 1];
   if (example === undefined) return undefined;
-  const text = `${most.length} of them had the type “${example.type}”.`;
+  const text = `${commonest.length} of them had the type “${example.type}”.`;
   const steps = [{ event: example.event, name: "Messages", text }];
   const title = `The replicas sent ${peers.length} messages to each other`;
   const mayBeLoad = canLoadExplain(recording, { from: 0, to: endedAt });

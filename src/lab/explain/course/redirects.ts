@@ -41,9 +41,14 @@ export function wrongRedirects(recording: Recording): StallFinding | undefined {
 /** Returns the established leader from which the sender of a response was receiving appends. */
 function settledLeader(recording: Recording, { at, from, event }: RecordedAnswer): string | undefined {
   const leader = leaderAt(recording, at);
-  const leading = leader === undefined ? undefined : recording.inferredLane(leader).at(at);
-  const own = recording.inferredLane(from).at(at);
-  if (!leading || at - leading.from < SETTLED_MS || own?.role !== "follower" || own.term !== leading.term)
+  const leaderSpan = leader === undefined ? undefined : recording.inferredLane(leader).at(at);
+  const senderSpan = recording.inferredLane(from).at(at);
+  if (
+    !leaderSpan ||
+    at - leaderSpan.from < SETTLED_MS ||
+    senderSpan?.role !== "follower" ||
+    senderSpan.term !== leaderSpan.term
+  )
     return undefined;
   const recent = recording.peersBetween(recording.eventAt(at - SETTLED_MS), event);
   return recent.find((one) => one.from === leader && one.to === from && one.arrived < event && isAppend(one))?.from;

@@ -16,7 +16,7 @@ import { partitionMoment } from "./leadership.ts";
 /** An operation with its `ok`. */
 export type AnsweredOperation = TracedOperation & { readonly ok: RecordedAnswer };
 
-export function answered({ operations }: Recording, name: "get" | "put"): readonly AnsweredOperation[] {
+export function answeredOperations({ operations }: Recording, name: "get" | "put"): readonly AnsweredOperation[] {
   return operations.all.filter(
     (each): each is AnsweredOperation => courseNameOf(each) === name && each.ok !== undefined,
   );
@@ -31,17 +31,20 @@ function possibleConfirmers(recording: Recording, request: TracedOperation, answ
   const messages = recording.peersBetween(request.event, answer.event);
   const receivers =
     request.attempts.length === ATTEMPTS_MAX ? recording.replicas : request.attempts.map(({ to }) => to);
-  const heard = new Map(receivers.map((replica) => [replica, request.event]));
+  const firstReceipt = new Map(receivers.map((replica) => [replica, request.event]));
   for (const message of messages) {
     const { event, from, to, arrived } = message;
     const isCarrier = courseNameOf(request) === "get" || mayCarry(message, request);
-    if (isCarrier && event > (heard.get(from) ?? Infinity)) heard.set(to, Math.min(arrived, heard.get(to) ?? Infinity));
+    if (isCarrier && event > (firstReceipt.get(from) ?? Infinity))
+      firstReceipt.set(to, Math.min(arrived, firstReceipt.get(to) ?? Infinity));
   }
-  const told = new Map([[answer.from, answer.event]]);
+  const lastRelevantSend = new Map([[answer.from, answer.event]]);
   for (const { event, from, to, arrived } of messages.toReversed()) {
-    if (arrived < (told.get(to) ?? 0) && !told.has(from)) told.set(from, event);
+    if (arrived < (lastRelevantSend.get(to) ?? 0) && !lastRelevantSend.has(from)) lastRelevantSend.set(from, event);
   }
-  return recording.replicas.filter((id) => id === answer.from || (heard.get(id) ?? Infinity) < (told.get(id) ?? 0));
+  return recording.replicas.filter(
+    (id) => id === answer.from || (firstReceipt.get(id) ?? Infinity) < (lastRelevantSend.get(id) ?? 0),
+  );
 }
 
 export function isUnconfirmed(recording: Recording, request: TracedOperation, answer: RecordedAnswer): boolean {
@@ -50,7 +53,7 @@ export function isUnconfirmed(recording: Recording, request: TracedOperation, an
 
 /** Finds puts that were acknowledged before a majority could have confirmed them. `example` is the put to report. */
 export function earlyAnswers(recording: Recording, example?: AnsweredOperation): RuleFinding | undefined {
-  const puts = answered(recording, "put");
+  const puts = answeredOperations(recording, "put");
   const early = puts.filter((put) => isUnconfirmed(recording, put, put.ok));
   const put = example ?? early[0];
   if (put === undefined) return undefined;
@@ -58,16 +61,16 @@ export function earlyAnswers(recording: Recording, example?: AnsweredOperation):
   const others = possibleConfirmers(recording, put, put.ok).filter((id) => id !== from);
   const who = others.length === 0 ? "no other replica" : `only ${listText(others)}`;
   const text = `${from} acknowledged the put ${requestLabel(put)} at ${seconds(at)}, when ${who} could have confirmed it.`;
-  const alone = early.filter((each) => possibleConfirmers(recording, each, each.ok).length === 1).length;
-  const isUnasked = alone * 3 > puts.length;
+  const leaderOnlyCount = early.filter((each) => possibleConfirmers(recording, each, each.ok).length === 1).length;
+  const ignoresFollowers = leaderOnlyCount * 3 > puts.length;
   return {
-    kind: isUnasked ? "answer-before-commit" : "commit-quorum",
+    kind: ignoresFollowers ? "answer-before-commit" : "commit-quorum",
     title: `${from} acknowledged a put before a majority had confirmed it`,
     proof: `${text} ${early.length} of ${puts.length} acknowledged puts had fewer than ${majoritySize(recording.replicas.length)} confirmations, including the leader's.`,
     steps: [partitionMoment(recording, from, at), { event, name: "Too early", text, isBroken: true }],
-    ...(!isUnasked && {
+    ...(!ignoresFollowers && {
       evidence:
-        `At least one follower may have confirmed ${puts.length - alone} of the puts, so the leader seems to wait ` +
+        `At least one follower may have confirmed ${puts.length - leaderOnlyCount} of the puts, so the leader seems to wait ` +
         "for confirmations, but for too few.",
       candidates: ["answer-before-commit"],
     }),
@@ -80,12 +83,12 @@ const QUOTED_MAX = 240;
 /** Detects that puts were acknowledged, but no message contains a value or could contain the first put encoded. */
 export function noReplication(recording: Recording): RuleFinding | undefined {
   const { peers } = recording;
-  const puts = answered(recording, "put");
+  const puts = answeredOperations(recording, "put");
   const [put] = puts;
   if (put === undefined || peers.some((message) => message.puts.length > 0)) return undefined;
   const unreadable = peers.filter(({ isOpaque }) => isOpaque).length;
   if (unreadable > 0 && !isUnsent(recording, put)) return undefined;
-  const next = peers.filter((one) => one.from === put.ok.from && one.event > lastSent(put) && !one.isOpaque);
+  const next = peers.filter((one) => one.from === put.ok.from && one.event > lastSendEvent(put) && !one.isOpaque);
   const example = next.find(isAppend) ?? next[0];
   const send = example && recording.event(example.event);
   const json = send?.type === "send" ? JSON.stringify(send.body) : "";
@@ -119,7 +122,7 @@ export function putMoment(put: AnsweredOperation): Moment {
   };
 }
 
-export function lastSent({ attempts, event }: TracedOperation): number {
+export function lastSendEvent({ attempts, event }: TracedOperation): number {
   return attempts.at(-1)?.event ?? event;
 }
 

@@ -8,17 +8,17 @@ import type { RuleFinding } from "./finding.ts";
 import { inTerm, type LeadershipSpan, leadershipMoment, partitionMoment } from "./leadership.ts";
 import {
   type AnsweredOperation,
-  answered,
+  answeredOperations,
   earlyAnswers,
   isUnconfirmed,
-  lastSent,
+  lastSendEvent,
   noReplication,
 } from "./replication.ts";
 
 /** A finding whose proof is appended to the description of the get. */
 export type Reason = Omit<RuleFinding, "title"> & { readonly title?: string };
 
-interface Miss {
+interface MissedPut {
   readonly get: AnsweredOperation;
   readonly put: AnsweredOperation;
 }
@@ -36,7 +36,7 @@ const CORRECT_READS_PER_VIOLATION = 2;
 export function staleReason(
   recording: Recording,
   allLeaderships: readonly LeadershipSpan[],
-  { get, put }: Miss,
+  { get, put }: MissedPut,
 ): Reason {
   const { from: replica } = get.ok;
   if (allLeaderships.length > 0 && isFollowerRead(recording, get)) {
@@ -51,8 +51,8 @@ export function staleReason(
 }
 
 /** Detects that the replica restarted between the put and the get, and that no later read returned the value. */
-function restartReason(recording: Recording, { get, put }: Miss): Reason | undefined {
-  const restart = recording.lifeEvents.find(
+function restartReason(recording: Recording, { get, put }: MissedPut): Reason | undefined {
+  const restart = recording.lifecycleEvents.find(
     ({ type, replica, event }) =>
       type === "restart" && replica === get.ok.from && event > put.ok.event && event < get.ok.event,
   );
@@ -68,14 +68,18 @@ function restartReason(recording: Recording, { get, put }: Miss): Reason | undef
 }
 
 /** Compares the leadership that acknowledged the put with the one that answered the get. */
-function leadershipReason(recording: Recording, allLeaderships: readonly LeadershipSpan[], { get, put }: Miss): Reason {
+function leadershipReason(
+  recording: Recording,
+  allLeaderships: readonly LeadershipSpan[],
+  { get, put }: MissedPut,
+): Reason {
   const { from: replica } = get.ok;
   const leaderships = allLeaderships.filter((each) => beganBeforeAnswer(each, get));
   const reader = leaderships.findLast(({ leader }) => leader === replica);
   const writer = leaderships.findLast(({ leader, event }) => leader === put.ok.from && event < put.ok.event);
-  const since = leaderships.filter((each) => each === writer || each === reader || each.event > put.event);
-  const newest = since.filter(({ term = 0 }) => term >= (reader?.term ?? 0));
-  const brokenElection = electionReason(recording, since);
+  const sincePut = leaderships.filter((each) => each === writer || each === reader || each.event > put.event);
+  const newest = sincePut.filter(({ term = 0 }) => term >= (reader?.term ?? 0));
+  const brokenElection = electionReason(recording, sincePut);
   if (brokenElection !== undefined) return brokenElection;
   const broken = isUnconfirmed(recording, put, put.ok)
     ? earlyAnswers(recording, put)
@@ -84,7 +88,7 @@ function leadershipReason(recording: Recording, allLeaderships: readonly Leaders
   if (reader === undefined || writer === undefined) return UNKNOWN;
   if (hasReplaced(writer, reader)) return deposedLeaderReason(recording, get, { reader, writer });
   if (writer !== reader) {
-    return outdatedLeader(recording, since, [put]) ?? newLeaderReason(recording, reader, { get, put });
+    return outdatedLeader(recording, sincePut, [put]) ?? newLeaderReason(recording, reader, { get, put });
   }
   return {
     kind: "wrong-store",
@@ -120,11 +124,11 @@ function deposedLeaderReason(
   get: AnsweredOperation,
   { reader, writer }: { readonly reader: LeadershipSpan; readonly writer: LeadershipSpan },
 ): Reason {
-  const { from: replica, at, leader: named } = get.ok;
+  const { from: replica, at, leader: namedLeader } = get.ok;
   const proof = `${replica} had led${inTerm(reader)}, and ${writer.leader} had replaced it${inTerm(writer)}.`;
   const steps = [partitionMoment(recording, replica, at), leadershipMoment(writer)];
   const kind = "read-at-deposed-leader";
-  if (named === replica && isUnconfirmed(recording, get, get.ok)) {
+  if (namedLeader === replica && isUnconfirmed(recording, get, get.ok)) {
     return { kind, proof: `${proof} No majority answered ${replica} during the get.`, steps };
   }
   return {
@@ -137,18 +141,21 @@ function deposedLeaderReason(
 }
 
 /** Explains a get at a new leader that missed a put acknowledged by an earlier leader. */
-function newLeaderReason(recording: Recording, leadership: LeadershipSpan, { get, put }: Miss): Reason {
+function newLeaderReason(recording: Recording, leadership: LeadershipSpan, { get, put }: MissedPut): Reason {
   const { leader } = leadership;
   const before = recording.peersBetween(put.event, leadership.event);
   const received = before.filter((one) => one.to === leader && one.arrived < leadership.event && isAppend(one));
   if (!received.some((one) => mayCarry(one, put))) return UNKNOWN;
   const carrier = received.find(({ puts }) => puts.includes(put));
-  const reached = carrier ? `The put had reached ${leader} at ${seconds(carrier.arrivedAt)}.` : "";
+  const arrivalText = carrier ? `The put had reached ${leader} at ${seconds(carrier.arrivedAt)}.` : "";
   const firstCommit = firstOwnCommit(recording, leadership);
   const hasCommitted = firstCommit < get.ok.event;
   const state = `${leader} was the new leader${inTerm(leadership)}${hasCommitted ? "" : ", and had acknowledged no new put yet"}.`;
-  const steps = [carrier && { event: carrier.arrived, name: "Received", text: reached }, leadershipMoment(leadership)];
-  const facts = { proof: `${reached} ${state}`.trim(), steps };
+  const steps = [
+    carrier && { event: carrier.arrived, name: "Received", text: arrivalText },
+    leadershipMoment(leadership),
+  ];
+  const facts = { proof: `${arrivalText} ${state}`.trim(), steps };
   if (!recording.peers.some((one) => one.puts.length > 0)) {
     return { ...UNKNOWN, ...facts, candidates: ["no-replication", "entries-not-applied", ...CANDIDATES] };
   }
@@ -156,11 +163,11 @@ function newLeaderReason(recording: Recording, leadership: LeadershipSpan, { get
   // Appends that follow the acknowledgement announce the commit. Some followers ignore it in heartbeats.
   const later = received.filter(({ event }) => event > put.ok.event);
   const withEntries = later.filter((one) => one.isOpaque || one.puts.some(({ event }) => event > put.ok.event));
-  const news = `${leader} had received ${later.length} AppendEntries requests since the acknowledgement.`;
+  const appendsText = `${leader} had received ${later.length} AppendEntries requests since the acknowledgement.`;
   const mayBeUnaware =
     withEntries.length < APPENDS_TO_LEARN_COMMIT.withEntries && later.length < APPENDS_TO_LEARN_COMMIT.any;
   if (!hasCommitted && mayBeUnaware) {
-    const evidence = `A follower learns of a commit from the leader's later messages, and ${news}`;
+    const evidence = `A follower learns of a commit from the leader's later messages, and ${appendsText}`;
     return { ...facts, kind: "read-before-commit-in-term", evidence, candidates: ["entries-not-applied"] };
   }
   const isRefused = before.some(({ from, isYes, kind }) => from === leader && kind === "append" && isYes === false);
@@ -171,7 +178,7 @@ function newLeaderReason(recording: Recording, leadership: LeadershipSpan, { get
   if (!isRefused && correct.length <= CORRECT_READS_PER_VIOLATION * recording.violations.length) {
     const evidence = hasCommitted
       ? `${leader} had acknowledged a put of its own. Committing that put would commit all earlier entries.`
-      : news;
+      : appendsText;
     return { ...facts, kind: "entries-not-applied", evidence, candidates: CANDIDATES.slice(hasCommitted ? 1 : 0) };
   }
   return { ...UNKNOWN, ...facts, candidates: [...CANDIDATES.slice(hasCommitted ? 1 : 0), "entries-not-applied"] };
@@ -181,15 +188,17 @@ function newLeaderReason(recording: Recording, leadership: LeadershipSpan, { get
  * The event at which a leader first acknowledged a put that it had received as the leader; Infinity if it never did.
  */
 function firstOwnCommit(recording: Recording, { leader, event }: LeadershipSpan): number {
-  const own = answered(recording, "put").filter((put) => put.ok.from === leader && lastSent(put) > event);
+  const own = answeredOperations(recording, "put").filter(
+    (put) => put.ok.from === leader && lastSendEvent(put) > event,
+  );
   return Math.min(...own.map(({ ok }) => ok.event));
 }
 
 /** The gets that a leader answered correctly with a value from before its leadership. */
 function correctInheritedReads(recording: Recording, leadership: LeadershipSpan): readonly AnsweredOperation[] {
-  const earlierPuts = answered(recording, "put").filter(({ ok }) => ok.event < leadership.event);
+  const earlierPuts = answeredOperations(recording, "put").filter(({ ok }) => ok.event < leadership.event);
   const inherited = new Set(earlierPuts.map(({ invoked }) => invoked.value));
-  return answered(recording, "get").filter(({ ok, returned, returnedEvent = 0 }) => {
+  return answeredOperations(recording, "get").filter(({ ok, returned, returnedEvent = 0 }) => {
     const isWrong = recording.violations.some(({ event }) => event === returnedEvent + 1);
     const isByLeader = ok.from === leadership.leader && ok.at >= leadership.from && ok.at < leadership.to;
     return isByLeader && !isWrong && inherited.has(returned?.value);
@@ -197,17 +206,20 @@ function correctInheritedReads(recording: Recording, leadership: LeadershipSpan)
 }
 
 /** Reports whether a later get or probe returned the expected value. If not, the value may still be in a log. */
-export function laterRead(recording: Recording, { get, put }: Miss): { text: string; isBack: boolean } | undefined {
+export function laterRead(
+  recording: Recording,
+  { get, put }: MissedPut,
+): { text: string; isBack: boolean } | undefined {
   const { key, value } = put.invoked;
-  const again = answered(recording, "get").find(
+  const again = answeredOperations(recording, "get").find(
     ({ ok, returned }) => ok.event > get.ok.event && returned?.value === value,
   );
   const probe = recording.events
     .filter((each) => each.type === "probe")
     .find((each) => each.key === key && each.outcome === "ok");
-  const back = (how: string) => ({ text: `The expected value was not lost: ${how}.`, isBack: true });
-  if (again !== undefined) return back(`${again.ok.from} returned it at ${seconds(again.ok.at)}`);
-  if (probe?.value === value) return back(`${probe?.replica} returned it to a probe after the run`);
+  const notLost = (how: string) => ({ text: `The expected value was not lost: ${how}.`, isBack: true });
+  if (again !== undefined) return notLost(`${again.ok.from} returned it at ${seconds(again.ok.at)}`);
+  if (probe?.value === value) return notLost(`${probe?.replica} returned it to a probe after the run`);
   const text = `A probe after the run did not get the expected value from ${probe?.replica} either.`;
   return probe?.acknowledged === value ? { text, isBack: false } : undefined;
 }
@@ -216,9 +228,11 @@ export function laterRead(recording: Recording, { get, put }: Miss): { text: str
 function isFollowerRead(recording: Recording, get: AnsweredOperation): boolean {
   const { from, at, event, leader } = get.ok;
   const lane = recording.inferredLane(from);
-  const [role, next] = lane.spans.slice(lane.placeAt(at)).map((span) => span.role);
+  const [role, next] = lane.spans.slice(lane.indexAt(at)).map((span) => span.role);
   const isFollower = leader === from ? role === "follower" && recording.peers.some(isAppend) : role !== "leader";
   return (
-    isFollower && next !== "leader" && recording.peersBetween(lastSent(get), event).every((one) => one.from !== from)
+    isFollower &&
+    next !== "leader" &&
+    recording.peersBetween(lastSendEvent(get), event).every((one) => one.from !== from)
   );
 }

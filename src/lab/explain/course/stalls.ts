@@ -6,18 +6,24 @@
 import type { Recording } from "../recording/recording.ts";
 import { count, durationText, seconds } from "../text/words.ts";
 import { noStepDown } from "./elections.ts";
-import { type ClaimingFinding, distinct, type RankedFinding, type StallFinding, type Unanswered } from "./finding.ts";
+import {
+  distinctFindings,
+  type FindingWithRequests,
+  type RankedFinding,
+  type StallFinding,
+  type UnansweredRequest,
+} from "./finding.ts";
 import type { LeadershipSpan } from "./leadership.ts";
 import { oversizedMessages, silentReplica } from "./processes.ts";
 import { wrongRedirects } from "./redirects.ts";
-import { answered, putMoment } from "./replication.ts";
+import { answeredOperations, putMoment } from "./replication.ts";
 import { leaderlessPeriods, needlessElections } from "./timers.ts";
-import { byCircumstance, unansweredOf } from "./unanswered.ts";
+import { groupByCircumstance, unansweredRequests } from "./unanswered.ts";
 
 const CAUSES_MAX = 3;
 
 /** A cause is omitted if it explains less than this fraction of the requests that the top cause explains. */
-const MINOR_SHARE = 0.25;
+const MINOR_FRACTION = 0.25;
 
 /** The minimum gap between acknowledged puts that counts as an outage rather than a normal leader change. */
 const OUTAGE_MS = 2000;
@@ -45,7 +51,7 @@ export function stallsOf(recording: Recording, leaderships: readonly LeadershipS
   if (lacksAnswers(recording) && ranked.length > 0) return ranked;
   const lacksGets = hasFailed(recording, /^gets generated/);
   const slow = lacksGets ? slowPuts(recording) : [];
-  const delays = mostCostly(
+  const delays = topFindings(
     recording,
     rules.map((rule) => ({ ...rule, requests: slow.filter(rule.explains) })),
   );
@@ -57,27 +63,27 @@ export function stallsOf(recording: Recording, leaderships: readonly LeadershipS
 
 /** Ranks stalls by the number of unanswered requests that they explain. The earlier rule wins a tie. */
 export function rankStalls(recording: Recording, rules: readonly StallFinding[]): readonly RankedFinding[] {
-  const unanswered = unansweredOf(recording);
-  const unclaimed = unanswered.filter((request) => !rules.some(({ explains }) => explains(request)));
-  const claimed = rules.map((rule) => {
+  const unanswered = unansweredRequests(recording);
+  const unexplained = unanswered.filter((request) => !rules.some(({ explains }) => explains(request)));
+  const explained = rules.map((rule) => {
     const requests = unanswered.filter(rule.explains);
     const share = `This accounts for ${requests.length} of ${count(unanswered.length, "unanswered request")}.`;
     return { ...rule, proof: `${rule.proof} ${share}`, requests };
   });
-  return mostCostly(recording, [...claimed, ...byCircumstance(recording, unclaimed, unanswered.length)]);
+  return topFindings(recording, [...explained, ...groupByCircumstance(recording, unexplained, unanswered.length)]);
 }
 
 /** The findings with the most requests. Each outage is stated once. */
-function mostCostly(recording: Recording, findings: readonly ClaimingFinding[]): readonly RankedFinding[] {
+function topFindings(recording: Recording, findings: readonly FindingWithRequests[]): readonly RankedFinding[] {
   const ranked = findings
     .filter(({ requests }) => requests.length > 0)
     .toSorted((one, other) => other.requests.length - one.requests.length);
-  const major = ranked.filter(({ requests }) => requests.length >= MINOR_SHARE * (ranked[0]?.requests.length ?? 0));
-  const shown = distinct(major).slice(0, CAUSES_MAX);
+  const major = ranked.filter(({ requests }) => requests.length >= MINOR_FRACTION * (ranked[0]?.requests.length ?? 0));
+  const shown = distinctFindings(major).slice(0, CAUSES_MAX);
   const outages = shown.map(({ requests }) => outageAround(recording, requests));
-  return shown.map(({ requests, ...finding }, place) => {
-    const outage = outages[place];
-    const isNew = outage !== undefined && outages.indexOf(outage) === place;
+  return shown.map(({ requests, ...finding }, index) => {
+    const outage = outages[index];
+    const isNew = outage !== undefined && outages.indexOf(outage) === index;
     return { ...finding, proof: isNew ? `${finding.proof} ${outage}` : finding.proof, failedRequests: requests.length };
   });
 }
@@ -87,7 +93,7 @@ function lacksAnswers(recording: Recording): boolean {
   const { verdict, violations, operations } = recording;
   if (violations.some(({ violation }) => violation.rule === "redirect-storm")) return true;
   if (verdict !== undefined) return hasFailed(recording, /^(?:unanswered|state stored)/);
-  return unansweredOf(recording).length * 4 > operations.all.length;
+  return unansweredRequests(recording).length * 4 > operations.all.length;
 }
 
 function hasFailed({ verdict }: Recording, check: RegExp): boolean {
@@ -98,8 +104,8 @@ function hasFailed({ verdict }: Recording, check: RegExp): boolean {
  * Returns the puts that were sent long before the run's first `ok`, each with its first attempt. Until that `ok`,
  * clients have no key to read.
  */
-function slowPuts(recording: Recording): readonly Unanswered[] {
-  const firstOkAt = answered(recording, "put").reduce((first, { ok }) => Math.min(first, ok.at), Infinity);
+function slowPuts(recording: Recording): readonly UnansweredRequest[] {
+  const firstOkAt = answeredOperations(recording, "put").reduce((first, { ok }) => Math.min(first, ok.at), Infinity);
   return recording.operations.all.flatMap((request) => {
     const [last] = request.attempts;
     return last && firstOkAt - last.at > OUTAGE_MS ? [{ request, last }] : [];
@@ -109,7 +115,7 @@ function slowPuts(recording: Recording): readonly Unanswered[] {
 /** Reports that the run's first put was acknowledged late, which leaves the clients without a key to read. */
 function lateFirstPut(recording: Recording): RankedFinding | undefined {
   const [request] = recording.operations.all;
-  const [put] = answered(recording, "put").toSorted((one, other) => one.ok.at - other.ok.at);
+  const [put] = answeredOperations(recording, "put").toSorted((one, other) => one.ok.at - other.ok.at);
   if (request === undefined || put === undefined) return undefined;
   const delayMs = put.ok.at - request.invoked.at;
   if (delayMs < LATE_START_MS) return undefined;
@@ -126,9 +132,9 @@ function lateFirstPut(recording: Recording): RankedFinding | undefined {
 }
 
 /** Describes the gap between acknowledged puts that contains the median request. */
-function outageAround(recording: Recording, requests: readonly Unanswered[]): string | undefined {
+function outageAround(recording: Recording, requests: readonly UnansweredRequest[]): string | undefined {
   const at = requests[requests.length >> 1]?.last.at ?? 0;
-  const times = answered(recording, "put")
+  const times = answeredOperations(recording, "put")
     .map(({ ok }) => ok.at)
     .toSorted((one, other) => one - other);
   const [before, after] = [times.findLast((time) => time <= at), times.find((time) => time > at)];

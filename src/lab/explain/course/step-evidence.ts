@@ -10,7 +10,7 @@ import type { RuleFinding } from "./finding.ts";
 import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
 import { type CauseKind, isMistake, type MistakeKind } from "./mistakes.ts";
 import { crashes } from "./processes.ts";
-import { answered, earlyAnswers, isUnconfirmed, requestLabel } from "./replication.ts";
+import { answeredOperations, earlyAnswers, isUnconfirmed, requestLabel } from "./replication.ts";
 import { leaderlessPeriods, unansweredVoteRequests } from "./timers.ts";
 import { explainWrongGet, type WrongGet, wrongGetsOf } from "./wrong-gets.ts";
 
@@ -52,27 +52,27 @@ const EARLY_ANSWER: readonly MistakeKind[] = ["commit-quorum", "answer-before-co
 const PROVABLE_READS: readonly CauseKind[] = ["read-at-follower", "read-at-deposed-leader"];
 
 /** Fields that may differ between two equivalent messages. */
-const INCIDENTAL = /^(?:leader|MID|msg_id|in_reply_to)$|term/i;
+const INCIDENTAL_FIELD = /^(?:leader|MID|msg_id|in_reply_to)$|term/i;
 
 /** Examines the trace of an attempt. Call it after the last event. */
-export function* examiningStep(recording: Recording): Steps<StepEvidence> {
-  yield* recording.completing();
+export function* examineStepTrace(recording: Recording): Steps<StepEvidence> {
+  yield* recording.completeInSteps();
   const leaderships = leadershipsOf(recording);
   const broken = brokenElection(recording, leaderships);
   yield;
-  const isPlain = hasUnambiguousMessages(recording);
+  const isUnambiguous = hasUnambiguousMessages(recording);
   yield;
   // If values are not visible in appends, the replication of a put may have gone undetected.
   const showsValues = recording.peers.some((message) => isAppend(message) && message.puts.length > 0);
   const earlyAnswer = showsValues ? earlyAnswerEvidence(recording) : undefined;
   yield;
-  const unanswered = isPlain ? unansweredVoteRequests(recording) : undefined;
+  const unanswered = isUnambiguous ? unansweredVoteRequests(recording) : undefined;
   return {
     crash: crashes(recording)[0],
-    election: broken && { ...evidenceOf(broken), isCertain: isPlain },
+    election: broken && { ...evidenceOf(broken), isCertain: isUnambiguous },
     earlyAnswer,
-    wrongGet: wrongGetEvidence(recording, leaderships, isPlain),
-    leaderless: isPlain ? leaderlessEvidence(recording) : undefined,
+    wrongGet: wrongGetEvidence(recording, leaderships, isUnambiguous),
+    leaderless: isUnambiguous ? leaderlessEvidence(recording) : undefined,
     noReplies: unanswered && evidenceOf(unanswered),
   };
 }
@@ -115,23 +115,24 @@ function brokenElection(recording: Recording, leaderships: readonly LeadershipSp
  * pre-vote. All granted votes must have one format, because a second may be a rejection (`success: true, granted: 0`).
  */
 function hasUnambiguousMessages(recording: Recording): boolean {
-  const isAsNamed = (learned: RecordedPeerMessage): boolean => {
+  const matchesName = (learned: RecordedPeerMessage): boolean => {
     const send = recording.event(learned.event);
-    const named = send.type === "send" ? classifyMessage(send) : learned;
-    if (named.kind !== "vote" && learned.kind !== "vote" && !isAppend(named) && !isAppend(learned)) return true;
-    const isSame = named.kind === learned.kind && named.isAnswer === learned.isAnswer && named.isYes === learned.isYes;
-    return isSame && named.term !== undefined;
+    const byName = send.type === "send" ? classifyMessage(send) : learned;
+    if (byName.kind !== "vote" && learned.kind !== "vote" && !isAppend(byName) && !isAppend(learned)) return true;
+    const isSame =
+      byName.kind === learned.kind && byName.isAnswer === learned.isAnswer && byName.isYes === learned.isYes;
+    return isSame && byName.term !== undefined;
   };
   const campaigns = Map.groupBy(recording.peers.filter(isVoteRequest), ({ from, term }) => `${from}/${term}`);
   const votes = recording.peers.filter(({ kind, isYes }) => kind === "vote" && isYes === true);
-  return recording.peers.every(isAsNamed) && [...campaigns.values(), votes].every(areAlike);
+  return recording.peers.every(matchesName) && [...campaigns.values(), votes].every(haveSameFormat);
 }
 
-function areAlike(messages: readonly RecordedPeerMessage[]): boolean {
+function haveSameFormat(messages: readonly RecordedPeerMessage[]): boolean {
   const formOf = ({ fields, from, to }: RecordedPeerMessage): string => {
-    const telling = [...fields].filter(([name]) => !INCIDENTAL.test(name));
+    const significant = [...fields].filter(([name]) => !INCIDENTAL_FIELD.test(name));
     return JSON.stringify(
-      telling.map(([name, value]) => [name, value === from || value === to ? value === to : value]),
+      significant.map(([name, value]) => [name, value === from || value === to ? value === to : value]),
     );
   };
   return new Set(messages.map(formOf)).size <= 1;
@@ -140,7 +141,7 @@ function areAlike(messages: readonly RecordedPeerMessage[]): boolean {
 function earlyAnswerEvidence(recording: Recording): Evidence | undefined {
   const finding = earlyAnswers(recording);
   if (finding === undefined) return undefined;
-  const early = answered(recording, "put").map((put) => isUnconfirmed(recording, put, put.ok));
+  const early = answeredOperations(recording, "put").map((put) => isUnconfirmed(recording, put, put.ok));
   const isOnlyFirst = early.length > 1 && early.lastIndexOf(true) === 0;
   const hint = isOnlyFirst ? " It was the first put, so check how a new leader initializes matchIndex." : "";
   return { text: evidenceOf(finding).text + hint, fitting: EARLY_ANSWER, refuted: [], isCertain: true };
@@ -149,7 +150,7 @@ function earlyAnswerEvidence(recording: Recording): Evidence | undefined {
 function wrongGetEvidence(
   recording: Recording,
   leaderships: readonly LeadershipSpan[],
-  isPlain: boolean,
+  isUnambiguous: boolean,
 ): Evidence | undefined {
   const wrong = failingGetOf(recording);
   if (wrong === undefined) return undefined;
@@ -162,7 +163,7 @@ function wrongGetEvidence(
     text: receipt === undefined ? text : `${text} ${receipt.text}`,
     fitting: fitting.filter((kind) => !refuted.includes(kind)),
     refuted,
-    isCertain: isPlain && finding.evidence === undefined && PROVABLE_READS.includes(finding.kind),
+    isCertain: isUnambiguous && finding.evidence === undefined && PROVABLE_READS.includes(finding.kind),
   };
 }
 

@@ -16,19 +16,19 @@ import {
   possibleVoters,
 } from "./leadership.ts";
 import { isMistake } from "./mistakes.ts";
-import { answered, requestLabel } from "./replication.ts";
+import { answeredOperations, requestLabel } from "./replication.ts";
 
 /** The minimum number of unnecessary elections to report. A slow machine can cause a few. */
 const NEEDLESS_MIN = 4;
 
 /** Intervals below this are comparable to process scheduling delays. */
-const SHORT_MS = 100;
+const SCHEDULING_DELAY_MS = 100;
 
 /** An election can disrupt requests that are sent within this time of it. */
 const DISRUPTED_MS = 500;
 
 /** An election that a follower started while its leader ran and no message between them was lost. */
-interface Needless {
+interface NeedlessElection {
   readonly campaign: RecordedPeerMessage;
   /** The last append that the follower received. */
   readonly last: RecordedPeerMessage;
@@ -49,7 +49,7 @@ export function needlessElections(
   });
   const typical = needless.toSorted((one, other) => one.silenceMs - other.silenceMs)[needless.length >> 1];
   if (typical === undefined || needless.length < min) return undefined;
-  const excused = needless.filter((each) =>
+  const explainedByLoad = needless.filter((each) =>
     canLoadExplain(recording, { from: each.last.arrivedAt, to: each.campaign.at }),
   );
   const { campaign, last, silenceMs } = typical;
@@ -68,7 +68,7 @@ export function needlessElections(
     ],
     replicas: [campaign.from, last.from],
     candidates: ["timer-not-reset", "timeout-too-short", "no-heartbeats"],
-    mayBeLoad: excused.length * 2 >= needless.length,
+    mayBeLoad: explainedByLoad.length * 2 >= needless.length,
     explains: ({ last: { at } }) => needless.some((each) => Math.abs(each.campaign.at - at) < DISRUPTED_MS),
   };
 }
@@ -77,17 +77,17 @@ function asNeedlessElection(
   recording: Recording,
   { leader, event, term }: LeadershipSpan,
   campaign: RecordedPeerMessage,
-): Needless | undefined {
+): NeedlessElection | undefined {
   const { from: follower, at } = campaign;
-  const since = recording.peersBetween(event - 1, campaign.event);
-  const appends = since.filter((one) => one.from === leader && one.to === follower && isAppend(one));
+  const messages = recording.peersBetween(event - 1, campaign.event);
+  const appends = messages.filter((one) => one.from === leader && one.to === follower && isAppend(one));
   const last = appends.findLast(({ arrived }) => arrived < campaign.event);
   if (last === undefined || appends.some((one) => one.event > last.event && one.arrived === Infinity)) return undefined;
   const involves = ({ from, to, arrived }: RecordedPeerMessage): boolean =>
     [leader, follower].some((id) => from === id || (to === id && arrived < campaign.event));
   const isDisturbed =
-    recording.lifeEvents.some((change) => change.event > last.event && change.event < campaign.event) ||
-    since.some((one) => isVoteRequest(one) && (one.term ?? Infinity) > (term ?? 0) && involves(one));
+    recording.lifecycleEvents.some((change) => change.event > last.event && change.event < campaign.event) ||
+    messages.some((one) => isVoteRequest(one) && (one.term ?? Infinity) > (term ?? 0) && involves(one));
   const wasCandidate = recording.inferredLane(follower).at(at - 0.001)?.role === "candidate";
   if (isDisturbed || wasCandidate || !isRunning(recording, leader, at)) return undefined;
   return { campaign, last, silenceMs: at - last.arrivedAt };
@@ -102,25 +102,25 @@ const IDLE_MS = 3000;
 /** Detects replicas that hold elections, but send messages only immediately after receiving a datagram. */
 export function blockingReceive(recording: Recording): RuleFinding | undefined {
   const { events, peers } = recording;
-  const woken = peers.find(({ at }, place) => at - (peers[place - 1]?.at ?? 0) > IDLE_MS);
-  if (woken === undefined || !peers.some(isVoteRequest)) return undefined;
-  const heardAt = new Map<string, number>();
+  const firstAfterIdle = peers.find(({ at }, index) => at - (peers[index - 1]?.at ?? 0) > IDLE_MS);
+  if (firstAfterIdle === undefined || !peers.some(isVoteRequest)) return undefined;
+  const lastReceivedAt = new Map<string, number>();
   const replicas = new Set(recording.replicas);
   for (const event of events) {
-    if (event.type === "deliver") heardAt.set(event.to, event.at);
+    if (event.type === "deliver") lastReceivedAt.set(event.to, event.at);
     if (event.type !== "send" || event.at < STARTUP_MS || !replicas.has(event.from) || !replicas.has(event.to))
       continue;
-    if (event.at - (heardAt.get(event.from) ?? 0) > SHORT_MS) return undefined;
+    if (event.at - (lastReceivedAt.get(event.from) ?? 0) > SCHEDULING_DELAY_MS) return undefined;
   }
-  const silentFrom = peers[peers.indexOf(woken) - 1]?.at ?? 0;
-  const text = `The replicas sent each other nothing between ${seconds(silentFrom)} and ${seconds(woken.at)}, when a datagram had just reached ${woken.from}.`;
+  const silentFrom = peers[peers.indexOf(firstAfterIdle) - 1]?.at ?? 0;
+  const text = `The replicas sent each other nothing between ${seconds(silentFrom)} and ${seconds(firstAfterIdle.at)}, when a datagram had just reached ${firstAfterIdle.from}.`;
   return {
     kind: "blocking-receive",
     title: "The replicas sent messages only after receiving one",
     proof:
-      `${text} After the first second, every message between replicas was sent within ${durationText(SHORT_MS)} ` +
+      `${text} After the first second, every message between replicas was sent within ${durationText(SCHEDULING_DELAY_MS)} ` +
       "after its sender received a message.",
-    steps: [{ event: woken.event, name: "Woken", text, isBroken: true }],
+    steps: [{ event: firstAfterIdle.event, name: "Woken", text, isBroken: true }],
     evidence: "Heartbeat and election timers must fire even if no message arrives.",
   };
 }
@@ -138,12 +138,12 @@ export function leaderlessPeriods(recording: Recording): readonly StallFinding[]
     if (!canElect || leaderAt(recording, at) !== undefined) from = at + SAMPLE_MS;
     else ends.set(from, at + SAMPLE_MS < recording.endedAt ? at : recording.endedAt);
   }
-  const puts = answered(recording, "put");
+  const puts = answeredOperations(recording, "put");
   return [...ends]
     .map(([from, to]) => ({ from, to }))
     .filter((period) => period.to - period.from >= LEADERLESS_MS && !puts.some(({ ok }) => isWithin(period, ok)))
     .map((period) => ({
-      ...leaderless(recording, period),
+      ...explainLeaderless(recording, period),
       mayBeLoad: canLoadExplain(recording, period),
       explains: ({ last }) => isWithin(period, last),
     }));
@@ -153,7 +153,7 @@ function isWithin({ from, to }: Period, { at }: { readonly at: number }): boolea
   return at >= from && at <= to;
 }
 
-function leaderless(recording: Recording, period: Period): RuleFinding {
+function explainLeaderless(recording: Recording, period: Period): RuleFinding {
   const title = `The messages show no stable leader from ${seconds(period.from)} to ${seconds(period.to)}`;
   const proof = "A majority of the replicas was running and connected.";
   const campaigns = campaignsOf(recording).filter(
@@ -164,21 +164,23 @@ function leaderless(recording: Recording, period: Period): RuleFinding {
     return withMissingRetry(recording, period, finding);
   }
   const steps = [{ event: recording.eventAt(period.from), name: "No leader", text: `${title}.`, isBroken: true }];
-  if (recording.peers.some((one) => isWithin(period, one) && mayCampaign(one)))
+  if (recording.peers.some((one) => isWithin(period, one) && mayBeElectionMessage(one)))
     return { kind: "unknown", title, proof, steps, candidates: ["votes-not-counted", "votes-withheld"] };
   const evidence = `They started ${campaigns.length === 0 ? "no" : "only one"} election in that time.`;
   return { kind: "no-election", title, proof, steps, evidence, candidates: ["blocking-receive"] };
 }
 
 /** Whether a message may belong to an election, although it is not a vote request with a term. */
-function mayCampaign(message: RecordedPeerMessage): boolean {
+function mayBeElectionMessage(message: RecordedPeerMessage): boolean {
   const { kind, term } = message;
   return kind === "other" || kind === "pre-vote" || (isVoteRequest(message) && term === undefined);
 }
 
 /** Blames the election timer if the candidates stopped trying, because even correct replicas can lose an election. */
 function withMissingRetry(recording: Recording, period: Period, finding: RuleFinding): RuleFinding {
-  const last = recording.peers.findLast((one) => isWithin(period, one) && (isVoteRequest(one) || mayCampaign(one)));
+  const last = recording.peers.findLast(
+    (one) => isWithin(period, one) && (isVoteRequest(one) || mayBeElectionMessage(one)),
+  );
   const silenceMs = period.to - (last?.at ?? period.to);
   if (silenceMs < Math.max(LEADERLESS_MS, (period.to - period.from) / 2)) return finding;
   return {
@@ -193,7 +195,7 @@ function withMissingRetry(recording: Recording, period: Period, finding: RuleFin
 const MISSED_VICTORIES = { countMax: 2, oneIn: 10 };
 
 /** Candidates that restart their elections faster than this leave no time for the votes. */
-const ELECTION_INTERVAL_MS_MIN = SHORT_MS / 2;
+const ELECTION_INTERVAL_MS_MIN = SCHEDULING_DELAY_MS / 2;
 
 const ELECTIONS_SHOWN = 3;
 
@@ -214,9 +216,10 @@ function failedCampaigns(
     const end = recording.inferredLane(campaign.from).at(campaign.at)?.to ?? Infinity;
     return { campaign, voters: possibleVoters(recording, campaign, recording.eventAt(end)) };
   });
-  const won = results.filter(({ voters }) => voters.length >= needed);
-  const isWon = won.length > Math.max(MISSED_VICTORIES.countMax, results.length / MISSED_VICTORIES.oneIn);
-  const steps = (isWon ? won : results).slice(0, ELECTIONS_SHOWN).map(electionMoment);
+  const withMajority = results.filter(({ voters }) => voters.length >= needed);
+  const oftenHadMajority =
+    withMajority.length > Math.max(MISSED_VICTORIES.countMax, results.length / MISSED_VICTORIES.oneIn);
+  const steps = (oftenHadMajority ? withMajority : results).slice(0, ELECTIONS_SHOWN).map(electionMoment);
   const found = { ...facts, proof: `${facts.proof} They started ${campaigns.length} elections.`, steps };
   const intervalMs = meanElectionIntervalMs(campaigns, period);
   if (intervalMs < ELECTION_INTERVAL_MS_MIN) {
@@ -225,40 +228,43 @@ function failedCampaigns(
   }
   const terms = [...Map.groupBy(campaigns, ({ term }) => term).values()];
   const gapsMs = terms.flatMap(([first, second]) => (first && second ? second.at - first.at : []));
-  const closeMs = gapsMs.filter((gapMs) => gapMs < SHORT_MS);
+  const shortGapsMs = gapsMs.filter((gapMs) => gapMs < SCHEDULING_DELAY_MS);
   const isGranted =
-    isWon &&
-    won.length * 2 >= terms.length &&
+    oftenHadMajority &&
+    withMajority.length * 2 >= terms.length &&
     recording.peers.some(({ kind, isYes }) => kind === "vote" && isYes === true);
-  if (closeMs.length * 2 >= terms.length && !isGranted) {
-    const proof = `${found.proof} In ${closeMs.length} of ${count(terms.length, "term")}, two or more candidates requested votes within ${durationText(Math.floor(Math.max(...closeMs)) + 1)} of each other, which can split the vote.`;
+  if (shortGapsMs.length * 2 >= terms.length && !isGranted) {
+    const proof = `${found.proof} In ${shortGapsMs.length} of ${count(terms.length, "term")}, two or more candidates requested votes within ${durationText(Math.floor(Math.max(...shortGapsMs)) + 1)} of each other, which can split the vote.`;
     const evidence = "Random timeouts from a wide range rarely expire together.";
     return { ...found, proof, kind: "fixed-timeout", evidence, candidates: ["votes-withheld", "votes-not-counted"] };
   }
-  if (isWon) {
-    const evidence = `In ${won.length} elections, the candidate received enough replies for a majority, not counting rejections.`;
+  if (oftenHadMajority) {
+    const evidence = `In ${withMajority.length} elections, the candidate received enough replies for a majority, not counting rejections.`;
     return { ...found, kind: "votes-not-counted", evidence, candidates: ["no-heartbeats", "votes-withheld"] };
   }
-  if (won.length * MISSED_VICTORIES.oneIn > results.length)
+  if (withMajority.length * MISSED_VICTORIES.oneIn > results.length)
     return { ...found, kind: "unknown", candidates: ["votes-not-counted"] };
-  return { ...found, ...whyVotesWereMissing(recording, campaigns, won) };
+  return { ...found, ...whyVotesWereMissing(recording, campaigns, withMajority) };
 }
 
 /** Guesses why hardly any election got enough votes, although the candidates didn't collide. */
 function whyVotesWereMissing(
   recording: Recording,
   campaigns: readonly RecordedPeerMessage[],
-  won: readonly ElectionResult[],
+  withMajority: readonly ElectionResult[],
 ): Pick<RuleFinding, "kind" | "evidence" | "candidates"> {
-  const put = answered(recording, "put").findLast(({ ok }) => ok.event < (campaigns[0]?.event ?? 0));
+  const put = answeredOperations(recording, "put").findLast(({ ok }) => ok.event < (campaigns[0]?.event ?? 0));
   if (put && campaigns.every((campaign) => lacks(recording, put, campaign))) {
     const evidence = `Every candidate lacked the acknowledged put ${requestLabel(put)}, so the voters had to reject them.`;
     return { kind: "no-election", evidence, candidates: ["votes-withheld"] };
   }
   const terms = [...Map.groupBy(campaigns, ({ term }) => term).values()];
-  const lone = terms.filter((rivals) => rivals.length === 1 && !won.some(({ campaign }) => campaign === rivals[0]));
-  if (lone.length * 2 < terms.length) return { kind: "unknown", candidates: ["votes-withheld", "fixed-timeout"] };
-  const evidence = `In ${lone.length} of ${count(terms.length, "term")}, there was only one candidate, but it received too few votes.`;
+  const uncontestedTerms = terms.filter(
+    (rivals) => rivals.length === 1 && !withMajority.some(({ campaign }) => campaign === rivals[0]),
+  );
+  if (uncontestedTerms.length * 2 < terms.length)
+    return { kind: "unknown", candidates: ["votes-withheld", "fixed-timeout"] };
+  const evidence = `In ${uncontestedTerms.length} of ${count(terms.length, "term")}, there was only one candidate, but it received too few votes.`;
   return { kind: "votes-withheld", evidence };
 }
 
@@ -273,7 +279,8 @@ function electionMoment({ campaign: { from, event, term }, voters }: ElectionRes
 
 /**
  * Returns the mean time between two elections of the same candidate, or Infinity if no candidate started two. The time
- * from a candidate's last election to the end of the period counts too, so that a brief burst is not reported as a rate.
+ * from a candidate's last election to the end of the period counts too, so that a brief burst is not reported as a
+ * rate.
  */
 function meanElectionIntervalMs(campaigns: readonly RecordedPeerMessage[], period: Period): number {
   let totalMs = 0;
@@ -299,7 +306,7 @@ export function unansweredVoteRequests({ peers, endedAt }: Recording): RuleFindi
   const ignored = peers.slice(0, REQUESTS_EXAMINED).find(({ to, term, arrivedAt }) => {
     if (term === undefined) return false;
     const own = bySender.get(to)?.find((request) => (request.term ?? Infinity) >= term);
-    return (own?.at ?? endedAt) - arrivedAt > SHORT_MS;
+    return (own?.at ?? endedAt) - arrivedAt > SCHEDULING_DELAY_MS;
   });
   if (ignored === undefined) return undefined;
   const text = `The request from ${ignored.from}${inTerm(ignored)} reached ${ignored.to} at ${seconds(ignored.arrivedAt)}.`;

@@ -6,18 +6,18 @@ import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { count, listText, seconds } from "../text/words.ts";
 import { lacks } from "./elections.ts";
-import type { ClaimingFinding, RuleFinding, Unanswered } from "./finding.ts";
+import type { FindingWithRequests, RuleFinding, UnansweredRequest } from "./finding.ts";
 import { hasMajority, isRunning, leaderAt, partitionMoment } from "./leadership.ts";
-import { answered, requestLabel } from "./replication.ts";
+import { answeredOperations, requestLabel } from "./replication.ts";
 
 /** A replica that stays in one state for this long has had time to answer. */
-const ENOUGH_MS = 1000;
+const RESPONSE_TIME_MS = 1000;
 
 /** A leader's messages are examined for this long after a put. */
 const EXAMINED_MS = 3000;
 
 /** Log repair is considered stuck or slow after this many rejections. */
-const ROUNDS_MIN = 3;
+const REJECTIONS_MIN = 3;
 
 type Circumstance = Pick<RuleFinding, "kind" | "evidence" | "candidates"> & {
   /** Completes a sentence that starts like "7 of 9 unanswered requests". */
@@ -31,7 +31,7 @@ const AT_LEADER: Circumstance = {
 };
 
 /** Returns the unanswered requests, ordered by the time of their last attempt. */
-export function unansweredOf({ operations }: Recording): readonly Unanswered[] {
+export function unansweredRequests({ operations }: Recording): readonly UnansweredRequest[] {
   const unanswered = operations.all.flatMap((request) => {
     const last = request.returned === undefined ? request.attempts.at(-1) : undefined;
     return last === undefined || last.answers[0]?.type === "ok" ? [] : [{ request, last }];
@@ -59,38 +59,38 @@ export function failAnswers({ operations }: Recording): RuleFinding | undefined 
  * Groups unanswered requests into findings by suspected mistake, or by circumstance if no mistake is suspected. `total`
  * is the number of unanswered requests in the whole run.
  */
-export function byCircumstance(
+export function groupByCircumstance(
   recording: Recording,
-  unanswered: readonly Unanswered[],
+  unanswered: readonly UnansweredRequest[],
   total: number,
-): readonly ClaimingFinding[] {
+): readonly FindingWithRequests[] {
   // Requests queue behind a stalled put, so reuse the result for the last put that was examined at the same leader.
   const examined = new Map<LaneSpan | undefined, { readonly at: number; readonly circumstance: Circumstance }>();
-  const atLeader = ({ request, last }: Unanswered): Circumstance => {
+  const atLeader = ({ request, last }: UnansweredRequest): Circumstance => {
     const leadership = recording.inferredLane(last.to).at(last.at);
-    if (request.invoked.name === "put" && last.at > (examined.get(leadership)?.at ?? -Infinity) + ENOUGH_MS) {
-      examined.set(leadership, { at: last.at, circumstance: putAtLeader(recording, { request, last }) });
+    if (request.invoked.name === "put" && last.at > (examined.get(leadership)?.at ?? -Infinity) + RESPONSE_TIME_MS) {
+      examined.set(leadership, { at: last.at, circumstance: classifyPutAtLeader(recording, { request, last }) });
     }
     return examined.get(leadership)?.circumstance ?? AT_LEADER;
   };
   const servedAt = lastServedAt(recording);
-  const judged = unanswered.map((each) => ({
+  const classified = unanswered.map((each) => ({
     ...each,
     circumstance: circumstanceWithoutStableLeader(recording, each, servedAt) ?? atLeader(each),
   }));
-  const groups = Map.groupBy(judged, ({ circumstance: { kind, words } }) => (kind === "unknown" ? words : kind));
+  const groups = Map.groupBy(classified, ({ circumstance: { kind, words } }) => (kind === "unknown" ? words : kind));
   return [...groups.values()].flatMap((requests) => {
-    const [most = [], ...others] = [
+    const [largest = [], ...others] = [
       ...Map.groupBy(requests, ({ circumstance }) => circumstance.words).values(),
     ].toSorted((one, other) => other.length - one.length);
-    if (most[0] === undefined) return [];
-    const { request, last, circumstance } = most[0];
+    if (largest[0] === undefined) return [];
+    const { request, last, circumstance } = largest[0];
     const text = `The ${request.invoked.name} ${requestLabel(request)} was last sent at ${seconds(last.at)}, to ${last.to}, and got no ${last.answers.length === 0 ? "answer" : "ok"}.`;
     const steps = [
       partitionMoment(recording, last.to, last.at),
       { event: last.event, name: "No answer", text, isBroken: true },
     ];
-    const title = `${most.length} of ${count(total, "unanswered request")} ${circumstance.words}`;
+    const title = `${largest.length} of ${count(total, "unanswered request")} ${circumstance.words}`;
     const more = others.map((same) => `Another ${same.length} ${same[0]?.circumstance.words}.`);
     return { ...circumstance, title, proof: [text, ...more].join(" "), steps, requests };
   });
@@ -99,12 +99,12 @@ export function byCircumstance(
 /** Classifies an unanswered request. Returns undefined if it reached a stable leader that had a majority. */
 function circumstanceWithoutStableLeader(
   recording: Recording,
-  { request, last }: Unanswered,
+  { request, last }: UnansweredRequest,
   servedAt: number,
 ): Circumstance | undefined {
   const { at, to: replica, answers } = last;
   const unknown = (words: string): Circumstance => ({ kind: "unknown", words });
-  const later = at + ENOUGH_MS;
+  const later = at + RESPONSE_TIME_MS;
   if (later > recording.endedAt) {
     if (request.attempts.length < ATTEMPTS_MAX) return unknown("were last sent in the run's last second");
     return { ...unknown("were repeatedly redirected or rejected"), candidates: ["wrong-redirect"] };
@@ -114,28 +114,34 @@ function circumstanceWithoutStableLeader(
     return unknown("went to a replica that was down or paused within a second");
   }
   // A correct replica holds a request for as long as the cluster cannot serve it.
-  const held = (words: string): Circumstance =>
+  const heldRequest = (words: string): Circumstance =>
     servedAt > at ? { kind: "requests-dropped", words } : { ...unknown(words), candidates: ["requests-dropped"] };
   if (!hasMajority(recording, replica, at) || !hasMajority(recording, replica, later)) {
     const canOthersServe = recording.replicas.some((other) => hasMajority(recording, other, later));
     if (!canOthersServe) return unknown("were last sent when no majority remained connected");
-    return held("went to a replica that could not reach a majority");
+    return heldRequest("went to a replica that could not reach a majority");
   }
   const span = recording.inferredLane(replica).at(at);
-  if (span?.role !== "leader") return held("went to a replica that did not appear to be the leader");
+  if (span?.role !== "leader") return heldRequest("went to a replica that did not appear to be the leader");
   const isLasting = span.to > later && leaderAt(recording, at) === replica && leaderAt(recording, later) === replica;
-  return isLasting ? undefined : held("went to a leader that was already deposed, or lost leadership within a second");
+  return isLasting
+    ? undefined
+    : heldRequest("went to a leader that was already deposed, or lost leadership within a second");
 }
 
 /** Returns the start time of the last promptly acknowledged put. By then, the cluster had recovered from any fault. */
 function lastServedAt(recording: Recording): number {
   return (
-    answered(recording, "put").findLast(({ invoked, ok }) => ok.at < invoked.at + ENOUGH_MS)?.invoked.at ?? -Infinity
+    answeredOperations(recording, "put").findLast(({ invoked, ok }) => ok.at < invoked.at + RESPONSE_TIME_MS)?.invoked
+      .at ?? -Infinity
   );
 }
 
 /** Determines how far the replication of one put got. */
-function putAtLeader(recording: Recording, { request, last: { at, to: leader, event } }: Unanswered): Circumstance {
+function classifyPutAtLeader(
+  recording: Recording,
+  { request, last: { at, to: leader, event } }: UnansweredRequest,
+): Circumstance {
   const until = Math.min(recording.inferredLane(leader).at(at)?.to ?? at, at + EXAMINED_MS, recording.endedAt);
   const messages = recording.peersBetween(event, recording.eventAt(until));
   const carriers = messages.filter((one) => one.from === leader && mayCarry(one, request));
@@ -143,9 +149,9 @@ function putAtLeader(recording: Recording, { request, last: { at, to: leader, ev
     messages.filter(({ to, kind, isYes }) => to === leader && kind === "append" && isYes === false),
     ({ from }) => from,
   );
-  const refusers = [...refusals].filter(([, { length }]) => length >= ROUNDS_MIN);
+  const refusers = [...refusals].filter(([, { length }]) => length >= REJECTIONS_MIN);
   const reached = [...new Set(carriers.filter(({ arrived }) => arrived < Infinity).map(({ to }) => to))].sort();
-  const previous = answered(recording, "put").findLast(({ ok }) => ok.event < event);
+  const previous = answeredOperations(recording, "put").findLast(({ ok }) => ok.event < event);
   const behind = reached.filter(
     (from) => previous && lacks(recording, previous, { from, event: recording.eventAt(until) }),
   );

@@ -4,7 +4,14 @@ import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";
 import { mostCommon, type RankedFinding, type RuleFinding } from "./finding.ts";
 import type { LeadershipSpan } from "./leadership.ts";
-import { type AnsweredOperation, answered, isUnconfirmed, lastSent, putMoment, requestLabel } from "./replication.ts";
+import {
+  type AnsweredOperation,
+  answeredOperations,
+  isUnconfirmed,
+  lastSendEvent,
+  putMoment,
+  requestLabel,
+} from "./replication.ts";
 import { laterRead, type Reason, staleReason } from "./stale-reads.ts";
 
 export interface WrongGet {
@@ -27,16 +34,16 @@ export function wrongGetsOf(recording: Recording): readonly WrongGet[] {
     recording.operations.all.filter((each) => courseNameOf(each) === "put"),
     ({ invoked }) => invoked.key,
   );
-  return answered(recording, "get").flatMap((get) => {
-    const ofKey = puts.get(get.invoked.key) ?? [];
+  return answeredOperations(recording, "get").flatMap((get) => {
+    const keyPuts = puts.get(get.invoked.key) ?? [];
     const isRejected = rejected.has(get.returnedEvent ?? 0);
-    const put = ofKey
+    const put = keyPuts
       .filter(
         (each): each is AnsweredOperation => (each.ok?.event ?? Infinity) < (isRejected ? get.ok.event : get.event),
       )
       .toSorted((one, other) => one.ok.event - other.ok.event)
       .at(-1);
-    const source = ofKey.find(({ invoked }) => invoked.value === get.returned?.value);
+    const source = keyPuts.find(({ invoked }) => invoked.value === get.returned?.value);
     const isStale = put !== undefined && (source === undefined || (source.ok?.event ?? Infinity) < put.event);
     return isRejected || isStale ? [{ get, put, source }] : [];
   });
@@ -69,8 +76,8 @@ export function explainWrongGet(
   let title = `${from} returned an unexpected value`;
   let reason: Reason = { kind: "wrong-store", proof: "", steps: [] };
   let later: string | undefined;
-  if (source && (!put || (source.ok?.event ?? Infinity) > event || lastSent(source) > lastSent(put))) {
-    reason = newerReason(recording, get, source);
+  if (source && (!put || (source.ok?.event ?? Infinity) > event || lastSendEvent(source) > lastSendEvent(put))) {
+    reason = newerValueReason(recording, get, source);
   } else if (put && (source || isEmpty)) {
     title = `${from} returned ${source ? "an old value" : "no value for a key that was written"}`;
     reason = staleReason(recording, leaderships, { get, put });
@@ -85,23 +92,28 @@ export function explainWrongGet(
 }
 
 /** Explains a get that returned the value of a put that was sent after the expected one, or not acknowledged yet. */
-function newerReason(recording: Recording, { ok: answer }: AnsweredOperation, source: TracedOperation): Reason {
+function newerValueReason(recording: Recording, { ok: answer }: AnsweredOperation, source: TracedOperation): Reason {
   const { ok, attempts } = source;
   const name = `The put ${requestLabel(source)}`;
-  const steps = [{ event: lastSent(source), name: "Put", text: `${name} went to ${attempts.at(-1)?.to}.` }];
+  const steps = [{ event: lastSendEvent(source), name: "Put", text: `${name} went to ${attempts.at(-1)?.to}.` }];
   if (ok !== undefined && ok.event < answer.event) {
     const proof = `${name} was sent after that put, but acknowledged earlier.`;
-    return { kind: "answers-out-of-order", proof, steps, evidence: "The get returned the value of the put that was sent last, although that put was acknowledged first." };
+    return {
+      kind: "answers-out-of-order",
+      proof,
+      steps,
+      evidence: "The get returned the value of the put that was sent last, although that put was acknowledged first.",
+    };
   }
   if (isUnconfirmed(recording, source, answer)) {
     const title = `${answer.from} returned a value that it did not know to be committed`;
     const proof = `${answer.from} cannot have known yet that a majority had stored the put ${requestLabel(source)}.`;
     return { kind: "apply-before-commit", title, proof, steps };
   }
-  const fate = ok ? `was acknowledged only afterwards, at ${seconds(ok.at)}` : "was never acknowledged";
-  const proof = `${name} ${fate}. Raft allows such an answer if the put is committed, but the course does not.`;
+  const outcome = ok ? `was acknowledged only afterwards, at ${seconds(ok.at)}` : "was never acknowledged";
+  const proof = `${name} ${outcome}. Raft allows such an answer if the put is committed, but the course does not.`;
   // A leader that is elected again inherits its own puts.
-  const isInherited = (recording.inferredLane(answer.from).at(answer.at)?.event ?? 0) > lastSent(source);
+  const isInherited = (recording.inferredLane(answer.from).at(answer.at)?.event ?? 0) > lastSendEvent(source);
   if (ok ? ok.from === answer.from : attempts.at(-1)?.to === answer.from && !isInherited) {
     const evidence =
       "The same replica received or acknowledged the put, and a leader acknowledges a put when it commits.";

@@ -6,13 +6,13 @@ type Numbers = Float64Array | Uint32Array | Uint16Array | Uint8Array;
 export class Column<T extends Numbers> {
   #values: T;
   #length = 0;
-  readonly #make: new (
+  readonly #arrayType: new (
     length: number,
   ) => T;
 
-  constructor(make: new (length: number) => T) {
-    this.#make = make;
-    this.#values = new make(1024);
+  constructor(arrayType: new (length: number) => T) {
+    this.#arrayType = arrayType;
+    this.#values = new arrayType(1024);
   }
 
   get length(): number {
@@ -26,7 +26,7 @@ export class Column<T extends Numbers> {
 
   push(value: number): void {
     if (this.#length === this.#values.length) {
-      const grown = new this.#make(this.#length * 2);
+      const grown = new this.#arrayType(this.#length * 2);
       grown.set(this.#values);
       this.#values = grown;
     }

@@ -22,7 +22,7 @@ const ANSWER_MS = 2000;
 const BROADCAST_MS = 20;
 
 /** A shape has a behaviour if at least this fraction of its messages shows it. */
-const SHARES = {
+const THRESHOLDS = {
   broadcast: 0.5,
   fromLeader: 0.9,
   forwarded: 0.75,
@@ -66,12 +66,12 @@ export function* learnDialect(
 
 function classifyForwarding(shapes: Shapes, operations: readonly TracedOperation[]): void {
   const forwarded = forwardedIn(shapes.messages, operations);
-  const isForwarding = (shape: Shape) => share(shape, (message) => forwarded.has(message)) >= SHARES.forwarded;
+  const isForwarding = (shape: Shape) => fraction(shape, (message) => forwarded.has(message)) >= THRESHOLDS.forwarded;
   classify(shapes, isForwarding, { kind: "other", isAnswer: false });
 }
 
 function classifyVoteRequests(shapes: Shapes): void {
-  const opening = openingShape(shapes.messages);
+  const opening = termOpeningShape(shapes.messages);
   if (opening === undefined) return;
   const opensTerms = (shape: Shape) => shape.some((message) => shapeKey(message) === opening) && !hasPuts(shape);
   classify(shapes, opensTerms, { kind: "vote", isAnswer: false });
@@ -82,11 +82,11 @@ function classifyVoteRequests(shapes: Shapes): void {
 }
 
 function* classifyVotes(shapes: Shapes): Steps<Pairings> {
-  const votes = yield* pair(shapes.messages, { isRequest: isVoteRequest, answersOnce: true });
+  const votes = yield* pairWithRequests(shapes.messages, { isRequest: isVoteRequest, answersOnce: true });
   const isVote = (shape: Shape) =>
     !hasPuts(shape) &&
-    share(shape, (message) => votes.has(message)) >= SHARES.answeringVoteRequest &&
-    share(shape, (message) => votes.get(message)?.isLast === true) >= SHARES.directlyAfterVoteRequest &&
+    fraction(shape, (message) => votes.has(message)) >= THRESHOLDS.answeringVoteRequest &&
+    fraction(shape, (message) => votes.get(message)?.isLast === true) >= THRESHOLDS.directlyAfterVoteRequest &&
     !(isFromLeader(shape) && isBroadcast(shapes, shape));
   classify(shapes, isVote, { kind: "vote", isAnswer: true });
   return votes;
@@ -105,11 +105,11 @@ function classifyAppends(shapes: Shapes): void {
 }
 
 function* classifyAppendReplies(shapes: Shapes): Steps<Pairings> {
-  const replies = yield* pair(shapes.messages, { isRequest: isAppend, answersOnce: false });
+  const replies = yield* pairWithRequests(shapes.messages, { isRequest: isAppend, answersOnce: false });
   const isReply = (shape: Shape) =>
     shape[0]?.kind !== "vote" &&
     !hasPuts(shape) &&
-    share(shape, (message) => replies.has(message)) >= SHARES.answeringAppend &&
+    fraction(shape, (message) => replies.has(message)) >= THRESHOLDS.answeringAppend &&
     !isBroadcast(shapes, shape);
   classify(shapes, isReply, { kind: "append", isAnswer: true });
   return replies;
@@ -155,11 +155,11 @@ function classify(
 }
 
 function isBroadcast({ broadcasts }: Shapes, shape: Shape): boolean {
-  return share(shape, (message) => broadcasts.has(message)) >= SHARES.broadcast;
+  return fraction(shape, (message) => broadcasts.has(message)) >= THRESHOLDS.broadcast;
 }
 
 function isFromLeader(shape: Shape): boolean {
-  return share(shape, ({ from, fields }) => fields.get("leader") === from) > SHARES.fromLeader;
+  return fraction(shape, ({ from, fields }) => fields.get("leader") === from) > THRESHOLDS.fromLeader;
 }
 
 function hasNoVerdict(shape: Shape): boolean {
@@ -175,7 +175,7 @@ function shapeKey({ label, fields, isAnswer }: RecordedPeerMessage): string {
   return [label, ...[...fields].map(([name, value]) => (value === true && !isAnswer ? `${name}!` : name))].join();
 }
 
-function share(shape: Shape, passes: (message: RecordedPeerMessage) => boolean): number {
+function fraction(shape: Shape, passes: (message: RecordedPeerMessage) => boolean): number {
   return shape.filter(passes).length / shape.length;
 }
 
@@ -187,14 +187,14 @@ function share(shape: Shape, passes: (message: RecordedPeerMessage) => boolean):
 function learnTerms(peers: readonly RecordedPeerMessage[]): void {
   const [first] = peers;
   if (first === undefined || peers.some(({ term }) => term !== undefined)) return;
-  const isMonologue = peers.every(({ label }) => label === first.label);
+  const hasOneType = peers.every(({ label }) => label === first.label);
   const names = [...first.fields].flatMap(([name, value]) => (value === 1 || value === 2 ? [name] : []));
   const [name, ...others] = names.filter((each) => {
     const values = (isFirstType: boolean) =>
       peers.flatMap(({ label, fields }) => ((label === first.label) === isFirstType ? (fields.get(each) ?? []) : []));
     const [raised, repeated] = [new Set(values(true)), values(false)];
     return (
-      (isMonologue ? raised.size > 1 : repeated.length > 0) &&
+      (hasOneType ? raised.size > 1 : repeated.length > 0) &&
       repeated.every((value) => value === 0 || raised.has(value))
     );
   });
@@ -210,9 +210,9 @@ function forwardedIn(
   peers: readonly RecordedPeerMessage[],
   operations: readonly TracedOperation[],
 ): ReadonlySet<RecordedPeerMessage> {
-  const askedReplicas = new Map<unknown, string>();
+  const contactedReplicas = new Map<unknown, string>();
   for (const { invoked, attempts } of operations) {
-    for (const { mid, to } of attempts) askedReplicas.set(mid, to).set(invoked.value, to);
+    for (const { mid, to } of attempts) contactedReplicas.set(mid, to).set(invoked.value, to);
   }
   return new Set(
     peers.filter(({ from, to, fields }) => {
@@ -220,14 +220,14 @@ function forwardedIn(
       const follower = leader === from ? to : from;
       return (
         (leader === from || leader === to) &&
-        [...fields.values()].some((value) => askedReplicas.get(value) === follower)
+        [...fields.values()].some((value) => contactedReplicas.get(value) === follower)
       );
     }),
   );
 }
 
 /** The shape that introduces the most terms. */
-function openingShape(peers: readonly RecordedPeerMessage[]): string | undefined {
+function termOpeningShape(peers: readonly RecordedPeerMessage[]): string | undefined {
   const openers: RecordedPeerMessage[] = [];
   for (const message of peers) if ((message.term ?? -1) > (openers.at(-1)?.term ?? 0)) openers.push(message);
   const byShape = [...Map.groupBy(openers, shapeKey)].filter(([, [first]]) => first !== undefined && !isAppend(first));
@@ -257,7 +257,7 @@ function broadcastsIn(peers: readonly RecordedPeerMessage[]): ReadonlySet<Record
 type Pairing = Readonly<{ request: RecordedPeerMessage | undefined; isLast: boolean }>;
 
 /** Pairs possible responses with their requests. With `answersOnce`, a request gets at most one response per type. */
-function* pair(
+function* pairWithRequests(
   peers: readonly RecordedPeerMessage[],
   { isRequest, answersOnce }: { isRequest: (message: RecordedPeerMessage) => boolean; answersOnce: boolean },
 ): Steps<Pairings> {
@@ -265,29 +265,29 @@ function* pair(
   for (const link of Map.groupBy(peers, ({ from, to }) => [from, to].sort().join()).values()) {
     const answered = new Set<string>();
     yield;
-    for (const [place, message] of link.entries()) {
+    for (const [index, message] of link.entries()) {
       if (isRequest(message)) continue;
-      const heard = link
-        .slice(Math.max(0, place - PAIRED_MAX), place)
+      const received = link
+        .slice(Math.max(0, index - PAIRING_WINDOW), index)
         .filter(
           ({ to, arrived, arrivedAt }) =>
             to === message.from && arrived < message.event && arrivedAt > message.at - ANSWER_MS,
         );
-      const waiting = heard.filter((one) => isRequest(one) && !answered.has(`${one.event}/${message.label}`));
-      const ofTerm = waiting.filter(({ term }) => term !== undefined && term === message.term);
-      const fitting = ofTerm.length > 0 ? ofTerm : waiting;
-      const request = answersOnce ? fitting[0] : fitting.at(-1);
+      const waiting = received.filter((one) => isRequest(one) && !answered.has(`${one.event}/${message.label}`));
+      const sameTerm = waiting.filter(({ term }) => term !== undefined && term === message.term);
+      const matches = sameTerm.length > 0 ? sameTerm : waiting;
+      const request = answersOnce ? matches[0] : matches.at(-1);
       if (request === undefined) continue;
       if (answersOnce) answered.add(`${request.event}/${message.label}`);
-      const isCertain = !answersOnce || fitting.length === 1 || ofTerm.length > 0;
-      pairs.set(message, { request: isCertain ? request : undefined, isLast: heard.at(-1) === fitting.at(-1) });
+      const isCertain = !answersOnce || matches.length === 1 || sameTerm.length > 0;
+      pairs.set(message, { request: isCertain ? request : undefined, isLast: received.at(-1) === matches.at(-1) });
     }
   }
   return pairs;
 }
 
 /** The search for a request covers this many earlier messages of its link. */
-const PAIRED_MAX = 16;
+const PAIRING_WINDOW = 16;
 
 /**
  * Learns which responses indicate success, if their field names don't show it. The last response that a candidate
@@ -302,21 +302,25 @@ function learnVerdicts(
   const answers = peers.filter((message) => message.kind === kind && message.isAnswer);
   if (answers.every(({ isYes }) => isYes !== undefined)) return;
   const flags = possibleVerdictFields(answers);
-  const wordingOf = (answer: RecordedPeerMessage): string => [answer.label, ...(flags.get(answer) ?? [])].join();
+  const signatureOf = (answer: RecordedPeerMessage): string => [answer.label, ...(flags.get(answer) ?? [])].join();
   const decisive = outcomes
     .slice(0, OUTCOMES_MAX)
     .flatMap(({ from, event }) => answers.findLast(({ to, arrived }) => to === from && arrived < event) ?? []);
-  const [yes] = [...Map.groupBy(decisive, wordingOf).values()].find((same) => same.length > decisive.length / 2) ?? [];
-  if (yes === undefined || yes.isYes === false) return;
+  const [success] =
+    [...Map.groupBy(decisive, signatureOf).values()].find((same) => same.length > decisive.length / 2) ?? [];
+  if (success === undefined || success.isYes === false) return;
   // After a split vote, the last response may be a rejection. With few elections, the run's first response must agree.
-  if (kind === "vote" && decisive.length < ELECTIONS_MIN && wordingOf(answers[0] ?? yes) !== wordingOf(yes)) return;
-  const isAlike = (answer: RecordedPeerMessage): boolean =>
-    answer.label === yes.label && flags.get(answer)?.length === 1;
+  if (kind === "vote" && decisive.length < ELECTIONS_MIN && signatureOf(answers[0] ?? success) !== signatureOf(success))
+    return;
+  const isComparable = (answer: RecordedPeerMessage): boolean =>
+    answer.label === success.label && flags.get(answer)?.length === 1;
   // Logs are empty at first, so the first append succeeds. If its answer differs, the flag means something else.
-  const isVerdict = isAlike(yes) && (kind === "vote" || wordingOf(answers.find(isAlike) ?? yes) === wordingOf(yes));
+  const isVerdict =
+    isComparable(success) &&
+    (kind === "vote" || signatureOf(answers.find(isComparable) ?? success) === signatureOf(success));
   for (const answer of answers) {
-    if (wordingOf(answer) === wordingOf(yes)) answer.isYes ??= true;
-    else if (isVerdict && isAlike(answer)) answer.isYes ??= false;
+    if (signatureOf(answer) === signatureOf(success)) answer.isYes ??= true;
+    else if (isVerdict && isComparable(answer)) answer.isYes ??= false;
   }
 }
 

@@ -4,7 +4,7 @@ import { Lane, type LaneSpan } from "./lanes.ts";
 import { isAppend, isVoteRequest, type RecordedPeerMessage } from "./peer-messages.ts";
 
 /** Evidence of a replica's role or term. */
-interface Sign {
+interface RoleEvidence {
   readonly event: number;
   readonly at: number;
   readonly replica: string;
@@ -12,9 +12,17 @@ interface Sign {
   readonly term?: number | undefined;
 }
 
-const LIFE = { kill: "dead", crash: "dead", pause: "paused", resume: "resumed", restart: "follower" } as const;
+const ROLE_AFTER_EVENT = {
+  kill: "dead",
+  crash: "dead",
+  pause: "paused",
+  resume: "resumed",
+  restart: "follower",
+} as const;
 
-export type LifeEvent = Pick<Sign, "event" | "at" | "replica"> & { readonly type: keyof typeof LIFE };
+export type LifecycleEvent = Pick<RoleEvidence, "event" | "at" | "replica"> & {
+  readonly type: keyof typeof ROLE_AFTER_EVENT;
+};
 
 /**
  * Infers each replica's roles and terms over time. A change becomes visible only with the replica's next message, so a
@@ -23,47 +31,52 @@ export type LifeEvent = Pick<Sign, "event" | "at" | "replica"> & { readonly type
 export function inferLanes(
   replicas: readonly string[],
   peers: readonly RecordedPeerMessage[],
-  lifeEvents: readonly LifeEvent[],
+  lifecycleEvents: readonly LifecycleEvent[],
 ): ReadonlyMap<string, Lane> {
   // If no message could be classified, fall back to the `leader` field. That field is useless if the first candidate
   // already names itself as the leader.
   const [first] = peers;
-  const isUnread = peers.every(({ kind }) => kind === "other") && first?.fields.get("leader") !== first?.from;
-  const signOf = isUnread ? signInEnvelope : signInMeaning;
-  const signs: Sign[] = [
-    ...peers.map((message) => ({ ...signOf(message), event: message.event, at: message.at, replica: message.from })),
-    ...lifeEvents.map(({ event, at, replica, type }) => ({ event, at, replica, role: LIFE[type] })),
+  const isUnclassified = peers.every(({ kind }) => kind === "other") && first?.fields.get("leader") !== first?.from;
+  const evidenceOf = isUnclassified ? evidenceFromLeaderField : evidenceFromKind;
+  const observations: RoleEvidence[] = [
+    ...peers.map((message) => ({
+      ...evidenceOf(message),
+      event: message.event,
+      at: message.at,
+      replica: message.from,
+    })),
+    ...lifecycleEvents.map(({ event, at, replica, type }) => ({ event, at, replica, role: ROLE_AFTER_EVENT[type] })),
   ];
-  signs.sort((one, other) => one.event - other.event);
-  const byReplica = Map.groupBy(signs, ({ replica }) => replica);
+  observations.sort((one, other) => one.event - other.event);
+  const byReplica = Map.groupBy(observations, ({ replica }) => replica);
   return new Map(replicas.map((replica) => [replica, inferLane(byReplica.get(replica) ?? [])]));
 }
 
 /** Builds the lane of one replica from its signs, which are in the order of the trace. */
-function inferLane(signs: readonly Sign[]): Lane {
+function inferLane(observations: readonly RoleEvidence[]): Lane {
   const lane = new Lane();
   lane.set({ event: 1, at: 0, role: "follower", term: undefined });
   // An append without a term belongs to the last term that its sender claimed, whatever it has voted for since.
   let claimedTerm: number | undefined;
-  for (const sign of signs) {
-    const { event, at, role, term } = sign;
+  for (const observation of observations) {
+    const { event, at, role, term } = observation;
     const last = lane.spans.at(-1);
-    if (last === undefined || !canFollow(last, sign)) continue;
+    if (last === undefined || !canFollow(last, observation)) continue;
     const isClaim = role === "leader" || role === "candidate";
     if (role === "dead" || role === "candidate" || (isClaim && term !== undefined)) claimedTerm = term;
     const knownTerm = isClaim || last.role === "dead" ? claimedTerm : last.term;
-    lane.set({ event, at, role: roleAfter(lane, sign), term: term ?? knownTerm });
+    lane.set({ event, at, role: roleAfter(lane, observation), term: term ?? knownTerm });
   }
   return lane;
 }
 
 /** A message that was sent just before a pause may be recorded after it. The replica stays paused. */
-function canFollow(last: LaneSpan, { role }: Sign): boolean {
+function canFollow(last: LaneSpan, { role }: RoleEvidence): boolean {
   if (last.role === "paused") return role === "resumed" || role === "dead";
   return role !== "resumed";
 }
 
-function roleAfter({ spans }: Lane, { role, term }: Sign): TraceRole | undefined {
+function roleAfter({ spans }: Lane, { role, term }: RoleEvidence): TraceRole | undefined {
   if (role === "resumed") return spans.at(-2)?.role;
   if (role !== undefined) return role;
   const last = spans.at(-1);
@@ -71,12 +84,12 @@ function roleAfter({ spans }: Lane, { role, term }: Sign): TraceRole | undefined
   return isNewTerm ? "follower" : last?.role;
 }
 
-function signInEnvelope({ fields, from }: RecordedPeerMessage): Pick<Sign, "role"> {
+function evidenceFromLeaderField({ fields, from }: RecordedPeerMessage): Pick<RoleEvidence, "role"> {
   return { role: fields.get("leader") === from ? "leader" : "follower" };
 }
 
 /** A rejection may repeat the term of its request, and a pre-vote carries a term that no replica has entered. */
-function signInMeaning(message: RecordedPeerMessage): Pick<Sign, "role" | "term"> {
+function evidenceFromKind(message: RecordedPeerMessage): Pick<RoleEvidence, "role" | "term"> {
   const { kind, isYes, term, request, to, fields } = message;
   // A request that a follower forwards to its leader may be named like an append.
   if (isAppend(message)) return fields.get("leader") === to ? {} : { role: "leader", term };

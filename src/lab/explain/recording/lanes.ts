@@ -26,11 +26,11 @@ export class Lane {
 
   /** The span that a time is in; undefined before the first. */
   at(ms: number): LaneSpan | undefined {
-    return this.#spans[this.placeAt(ms)];
+    return this.#spans[this.indexAt(ms)];
   }
 
   /** The index of the span that contains a time; -1 before the first. */
-  placeAt(ms: number): number {
+  indexAt(ms: number): number {
     return countWhile(this.#spans, ({ from }) => from <= ms) - 1;
   }
 

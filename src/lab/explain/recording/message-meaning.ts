@@ -43,7 +43,7 @@ export function classifyMessage({ message, summary, body, term }: Message): Mess
   const verdict = verdictIn(fields) ?? verdictOfWord(message);
   const isAnswer = ANSWER.test(message) || verdict !== undefined;
   const isYes = isAnswer ? (verdict ?? verdictOfSummary(summary)) : undefined;
-  return { kind, isAnswer, isYes, term: term ?? numberIn(fields, TERM) };
+  return { kind, isAnswer, isYes, term: term ?? findInteger(fields, TERM) };
 }
 
 export function messageFieldsOf(
@@ -60,7 +60,7 @@ export function messageFieldsOf(
 }
 
 /** The first whole number among the fields with such a name; it may be written as a string. */
-function numberIn(fields: MessageFields, name: RegExp): number | undefined {
+function findInteger(fields: MessageFields, name: RegExp): number | undefined {
   for (const [path, value] of fields) if (name.test(path) && /^-?\d{1,15}$/.test(String(value))) return Number(value);
   return undefined;
 }
@@ -78,8 +78,8 @@ export function fieldOf(body: JsonValue | undefined, name: string): JsonValue | 
 function verdictIn(fields: MessageFields): boolean | undefined {
   const verdicts = [...fields].flatMap(([path, value]) => {
     const meansYes = verdictOfWord(path.slice(path.indexOf(".") + 1)) ?? (VERDICT.test(path) || undefined);
-    const says = typeof value === "string" ? verdictOfWord(value) : value;
-    return meansYes !== undefined && typeof says === "boolean" ? [says === meansYes] : [];
+    const flag = typeof value === "string" ? verdictOfWord(value) : value;
+    return meansYes !== undefined && typeof flag === "boolean" ? [flag === meansYes] : [];
   });
   return new Set(verdicts).size === 1 ? verdicts[0] : undefined;
 }

@@ -50,13 +50,13 @@ export class Messages {
   end(event: DeliverEvent | DropEvent, number: number): void {
     const first = this.#rows.get(event.id);
     if (first === undefined) return;
-    const row = this.ended.values[first] === 0 ? first : this.#copyOf(first);
+    const row = this.ended.values[first] === 0 ? first : this.#duplicateRow(first);
     this.ended.values[row] = number;
     this.endedAt.values[row] = event.at;
     this.outcome.values[row] = event.type === "deliver" ? OUTCOME.delivered : OUTCOME.lost;
   }
 
-  #copyOf(row: number): number {
+  #duplicateRow(row: number): number {
     const [number = 0, at = 0] = [this.sent.values[row], this.sentAt.values[row]];
     const [from = 0, to = 0, isQuiet = 0] = [this.from.values[row], this.to.values[row], this.isQuiet.values[row]];
     this.#push({ number, at, from, to, isQuiet });

@@ -54,7 +54,7 @@ export class Operations {
   /**
    * By client: the operation that its next request belongs to. Clients retry immediately after a redirect or a fail.
    */
-  readonly #next = new Map<string, TracedOperation>();
+  readonly #currentByClient = new Map<string, TracedOperation>();
 
   /** In the order in which they began. */
   get all(): readonly TracedOperation[] {
@@ -67,7 +67,7 @@ export class Operations {
 
   begin(invoked: ClientInvokeEvent, event: number): void {
     const operation: TracedOperation = { event, invoked, attempts: [] };
-    this.#next.set(invoked.client, operation);
+    this.#currentByClient.set(invoked.client, operation);
     this.#all.push(operation);
     this.#byNumber.set(invoked.operation, operation);
   }
@@ -80,20 +80,20 @@ export class Operations {
     const id = fieldOf(body, "MID") ?? fieldOf(body, "in_reply_to") ?? fieldOf(body, "msg_id");
     if (id === undefined) return undefined;
     const mid = String(id);
-    const asking = this.#next.get(from);
-    if (asking !== undefined) {
-      const surplus = asking.attempts.length === ATTEMPTS_MAX ? asking.attempts.pop() : undefined;
-      if (surplus !== undefined) this.#byMid.delete(surplus.mid);
+    const current = this.#currentByClient.get(from);
+    if (current !== undefined) {
+      const evicted = current.attempts.length === ATTEMPTS_MAX ? current.attempts.pop() : undefined;
+      if (evicted !== undefined) this.#byMid.delete(evicted.mid);
       const attempt = { event, at, to, mid, answers: [] };
-      asking.attempts.push(attempt);
-      this.#byMid.set(mid, { operation: asking, attempt });
-      return surplus && "retry";
+      current.attempts.push(attempt);
+      this.#byMid.set(mid, { operation: current, attempt });
+      return evicted && "retry";
     }
     const { operation, attempt } = this.#byMid.get(mid) ?? {};
     if (operation?.invoked.client !== to || attempt === undefined) return undefined;
     attempt.answers.push({ event, at, from, type, leader: String(fieldOf(body, "leader")) });
     if (type === "ok") return undefined;
-    this.#next.set(to, operation);
+    this.#currentByClient.set(to, operation);
     return operation.attempts.length === ATTEMPTS_MAX ? "retry" : undefined;
   }
 

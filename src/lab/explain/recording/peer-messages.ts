@@ -66,9 +66,9 @@ export function* peerMessagesOf(recording: Source): Steps<readonly RecordedPeerM
     if (send.type !== "send" || Number.isFinite(found.get(event)?.arrived)) continue;
     const { at, from, to, message: type, body, bytes = 0 } = send;
     if (from === to || !replicas.includes(from) || !replicas.includes(to)) continue;
-    const ended = (column: ArrayLike<number>): number =>
+    const ifDelivered = (column: ArrayLike<number>): number =>
       (messages.outcome.values[row] === OUTCOME.delivered ? column[row] : undefined) ?? Number.POSITIVE_INFINITY;
-    const arrival = { arrived: ended(messages.ended.values), arrivedAt: ended(messages.endedAt.values) };
+    const arrival = { arrived: ifDelivered(messages.ended.values), arrivedAt: ifDelivered(messages.endedAt.values) };
     const fields = messageFieldsOf(body);
     const words = [...fields].filter(
       ([name, value]) => !ENVELOPE.test(name) && typeof value === "string" && WORD.test(value),
@@ -83,7 +83,7 @@ export function* peerMessagesOf(recording: Source): Steps<readonly RecordedPeerM
   const keys = new Set(written.map(({ invoked }) => invoked.key));
   for (const message of peers) {
     const send = recording.event(message.event);
-    message.isOpaque ||= send.type !== "send" || send.body === undefined || hasRoomForValue(send.body, keys);
+    message.isOpaque ||= send.type !== "send" || send.body === undefined || mayEncodeValue(send.body, keys);
   }
   return peers;
 }
@@ -91,11 +91,11 @@ export function* peerMessagesOf(recording: Source): Steps<readonly RecordedPeerM
 /**
  * Whether part of a message could encode a value: a long byte array, or a long string that is not a key, name or ID.
  */
-function hasRoomForValue(part: JsonValue | undefined, keys: ReadonlySet<string>): boolean {
+function mayEncodeValue(part: JsonValue | undefined, keys: ReadonlySet<string>): boolean {
   if (typeof part === "string") return part.length > VALUE_BYTES && !keys.has(part) && !NAME_OR_UUID.test(part);
   if (typeof part !== "object" || part === null) return false;
   if (Array.isArray(part) && part.length >= VALUE_BYTES && part.every(Number.isInteger)) return true;
-  return Object.entries(part).some(([name, value]) => !ENVELOPE.test(name) && hasRoomForValue(value, keys));
+  return Object.entries(part).some(([name, value]) => !ENVELOPE.test(name) && mayEncodeValue(value, keys));
 }
 
 /** Whether a message can have brought a put to its receiver. */
@@ -129,8 +129,8 @@ function payloadOf(
     const words = byValue.has(value) ? [value] : value.replace(FRACTIONAL_NUMBER, "0").split(/[\W_]+/);
     const found = words.flatMap((word) => byValue.get(word) ?? []);
     puts.push(...found);
-    const mayBeCut = /\w$/.test(value) && !byValue.has(words.at(-1));
-    isOpaque ||= (found.length === 0 || mayBeCut) && value.length >= ENCODED_LENGTH;
+    const mayBeTruncated = /\w$/.test(value) && !byValue.has(words.at(-1));
+    isOpaque ||= (found.length === 0 || mayBeTruncated) && value.length >= ENCODED_LENGTH;
   }
   return { puts, isOpaque };
 }

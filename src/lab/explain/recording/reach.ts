@@ -10,7 +10,7 @@ export function isCut(partition: PartitionView | undefined, from: TraceNodeId, t
 }
 
 /** The members of `others` that can exchange messages with a replica in both directions, itself included. */
-export function sideOf(
+export function reachableFrom(
   partition: PartitionView | undefined,
   replica: TraceNodeId,
   others: readonly TraceNodeId[],
@@ -24,7 +24,7 @@ export function reachesMajority(
   replica: TraceNodeId,
   voters: readonly TraceNodeId[],
 ): boolean {
-  return sideOf(partition, replica, voters).length >= majoritySize(voters.length);
+  return reachableFrom(partition, replica, voters).length >= majoritySize(voters.length);
 }
 
 /** The voters, as `replica` knows them; all replicas if the trace reports no membership. */
@@ -35,9 +35,9 @@ export function votersOf({ replicas }: RunView, replica?: TraceNodeId): readonly
 }
 
 /** Whether `ids` form a quorum: a majority of the voters, and during joint consensus also of the outgoing voters. */
-export function canDecide(view: RunView, ids: readonly TraceNodeId[], replica?: TraceNodeId): boolean {
-  const before = replica === undefined ? undefined : view.replicas[replica]?.membership?.outgoing;
-  return [votersOf(view, replica), ...(before === undefined || before.length === 0 ? [] : [before])].every(
+export function formsQuorum(view: RunView, ids: readonly TraceNodeId[], replica?: TraceNodeId): boolean {
+  const outgoing = replica === undefined ? undefined : view.replicas[replica]?.membership?.outgoing;
+  return [votersOf(view, replica), ...(outgoing === undefined || outgoing.length === 0 ? [] : [outgoing])].every(
     (voters) => voters.filter((id) => ids.includes(id)).length >= majoritySize(voters.length),
   );
 }

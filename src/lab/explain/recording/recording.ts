@@ -5,7 +5,7 @@
 // Events are added one by one, and everything can be queried at any time, so a page shows a trace while it is still
 // being read. To find the state after event 2,500, `stateAfter` starts from the last checkpoint, say at event 2,000,
 // and applies the 500 events since.
-import { countWhile, finish, type Steps } from "../../../base/index.ts";
+import { countWhile, runAllSteps, type Steps } from "../../../base/index.ts";
 import {
   type RunEvent,
   RunState,
@@ -18,7 +18,7 @@ import {
 } from "../../trace/index.ts";
 import { learnDialect } from "./dialect.ts";
 import { EntryHistory } from "./entries.ts";
-import { inferLanes, type LifeEvent } from "./inferred-lanes.ts";
+import { inferLanes, type LifecycleEvent } from "./inferred-lanes.ts";
 import { Lane } from "./lanes.ts";
 import { Memberships } from "./memberships.ts";
 import { classifyMessage, fieldOf, type MessageMeaning } from "./message-meaning.ts";
@@ -32,7 +32,7 @@ import { RoleTransitions, roleStateOf } from "./role-transitions.ts";
  * Checkpoints are at least this many events apart, and further when the state is large. That bounds their memory and
  * time per event.
  */
-const EVENTS_BETWEEN_STATES = 1000;
+const CHECKPOINT_INTERVAL_MIN = 1000;
 const EVENTS_PER_ITEM = 8;
 
 /** The event types that can change a replica's role, term or leader. */
@@ -51,23 +51,23 @@ export class Recording {
   readonly transitions = new RoleTransitions();
   /** The violations that the trace reports, in order of time. */
   readonly violations: { readonly event: number; readonly violation: ViolationEvent }[] = [];
-  readonly lifeEvents: LifeEvent[] = [];
+  readonly lifecycleEvents: LifecycleEvent[] = [];
   readonly #events: TraceEvent[] = [];
   readonly #state = new RunState();
   /** The checkpoints for `stateAfter`. */
-  readonly #kept: { readonly event: number; readonly view: RunView }[] = [];
-  #nextKept = EVENTS_BETWEEN_STATES;
+  readonly #checkpoints: { readonly event: number; readonly view: RunView }[] = [];
+  #nextCheckpoint = CHECKPOINT_INTERVAL_MIN;
   readonly #lanes = new Map<TraceNodeId, Lane>();
-  readonly #places = new Map<TraceNodeId, number>();
+  readonly #nodeIndexes = new Map<TraceNodeId, number>();
   readonly #skipsRetries: boolean;
   #run: RunEvent | undefined;
   #verdict: VerdictEvent | undefined;
   #peers: readonly RecordedPeerMessage[] = [];
   #inferredLanes: ReadonlyMap<TraceNodeId, Lane> = new Map();
   /** The number of events when `complete` last ran. */
-  #completed = 0;
+  #completedEventCount = 0;
   /** The last result of `stateAfter`. The next call often asks for a slightly later event. */
-  #reached: { event: number; state: RunState } | undefined;
+  #cursor: { event: number; state: RunState } | undefined;
 
   constructor({ skipsRetries = false }: RecordingOptions = {}) {
     this.#skipsRetries = skipsRetries;
@@ -141,29 +141,29 @@ export class Recording {
   }
 
   /** Whether the run is a course step: a short test that sets up one situation. */
-  get isOfStep(): boolean {
+  get isCourseStep(): boolean {
     return typeof fieldOf(this.#run?.config, "step") === "string";
   }
 
   /** Whether the run is a course step or uses the course's protocol, according to its config or its first message. */
-  get isOfCourse(): boolean {
+  get isCourseRun(): boolean {
     const first = this.messages.count === 0 ? undefined : this.event(this.messages.sent.values[0] ?? 0);
-    if (this.isOfStep) return true;
+    if (this.isCourseStep) return true;
     if (first?.type !== "send") return fieldOf(this.#run?.config, "lifetimeMs") !== undefined;
     return ["src", "dst", "leader"].every((name) => fieldOf(first.body, name) !== undefined);
   }
 
   /** Learns the dialect of a course run, for `peers`, `meaningOf` and the lanes. Call it after the last event. */
   complete(): void {
-    finish(this.completing());
+    runAllSteps(this.completeInSteps());
   }
 
-  *completing(): Steps<void> {
-    if (this.#completed === this.eventCount || !this.isOfCourse) return;
+  *completeInSteps(): Steps<void> {
+    if (this.#completedEventCount === this.eventCount || !this.isCourseRun) return;
     this.#peers = yield* peerMessagesOf(this);
     yield* learnDialect(this.#peers, this.operations.all);
-    this.#completed = this.eventCount;
-    this.#inferredLanes = inferLanes(this.replicas, this.#peers, this.lifeEvents);
+    this.#completedEventCount = this.eventCount;
+    this.#inferredLanes = inferLanes(this.replicas, this.#peers, this.lifecycleEvents);
   }
 
   /** The messages between the replicas of a completed course run, in the order of sending. */
@@ -220,11 +220,11 @@ export class Recording {
   }
 
   /** Returns the number that identifies a replica or client in `messages`, assigning a number on first use. */
-  placeOf(name: TraceNodeId): number {
-    const known = this.#places.get(name);
+  nodeIndexOf(name: TraceNodeId): number {
+    const known = this.#nodeIndexes.get(name);
     if (known !== undefined) return known;
-    this.#places.set(name, this.#places.size);
-    return this.#places.size - 1;
+    this.#nodeIndexes.set(name, this.#nodeIndexes.size);
+    return this.#nodeIndexes.size - 1;
   }
 
   /** Appends the next event, and updates the indexes. */
@@ -241,22 +241,22 @@ export class Recording {
       const after = roleStateOf(this.#state.replica(replica));
       this.transitions.observe({ event: number, at: event.at, replica, before, after });
     }
-    this.#note(event, number);
-    if (number < this.#nextKept) return;
+    this.#indexEvent(event, number);
+    if (number < this.#nextCheckpoint) return;
     const view = this.#state.view();
-    this.#kept.push({ event: number, view });
-    this.#nextKept = number + Math.max(EVENTS_BETWEEN_STATES, EVENTS_PER_ITEM * itemsIn(view));
+    this.#checkpoints.push({ event: number, view });
+    this.#nextCheckpoint = number + Math.max(CHECKPOINT_INTERVAL_MIN, EVENTS_PER_ITEM * stateSize(view));
   }
 
   /** The run's state right after an event. */
   stateAfter(number: number): RunView {
-    const reached = this.#reached;
-    const kept = this.#kept.findLast(({ event }) => event <= number);
-    const keptEvent = kept?.event ?? 0;
-    const canResume = reached !== undefined && reached.event >= keptEvent && reached.event <= number;
-    const from = canResume ? reached : { event: keptEvent, state: new RunState(kept?.view) };
+    const cursor = this.#cursor;
+    const checkpoint = this.#checkpoints.findLast(({ event }) => event <= number);
+    const checkpointEvent = checkpoint?.event ?? 0;
+    const canResume = cursor !== undefined && cursor.event >= checkpointEvent && cursor.event <= number;
+    const from = canResume ? cursor : { event: checkpointEvent, state: new RunState(checkpoint?.view) };
     for (let next = from.event + 1; next <= number; next++) from.state.apply(this.event(next));
-    this.#reached = { event: Math.max(from.event, number), state: from.state };
+    this.#cursor = { event: Math.max(from.event, number), state: from.state };
     return from.state.view();
   }
 
@@ -266,15 +266,19 @@ export class Recording {
     this.#reportedLane(replica).set({ event, at: this.event(event).at, role, term });
   }
 
-  #note(event: TraceEvent, number: number): void {
+  #indexEvent(event: TraceEvent, number: number): void {
     switch (event.type) {
       case "run":
         this.#run = event;
-        for (const name of [...event.replicas, ...event.clients]) this.placeOf(name);
+        for (const name of [...event.replicas, ...event.clients]) this.nodeIndexOf(name);
         for (const replica of event.replicas) this.#observeRole(replica, number);
         return;
       case "send":
-        return this.messages.send(event, { number, from: this.placeOf(event.from), to: this.placeOf(event.to) });
+        return this.messages.send(event, {
+          number,
+          from: this.nodeIndexOf(event.from),
+          to: this.nodeIndexOf(event.to),
+        });
       case "deliver":
       case "drop":
         return this.messages.end(event, number);
@@ -301,7 +305,7 @@ export class Recording {
       case "restart":
       case "pause":
       case "resume":
-        this.lifeEvents.push({ event: number, at: event.at, replica: event.replica, type: event.type });
+        this.lifecycleEvents.push({ event: number, at: event.at, replica: event.replica, type: event.type });
         return this.#observeRole(event.replica, number);
       default:
         return;
@@ -309,7 +313,7 @@ export class Recording {
   }
 }
 
-function itemsIn({ replicas, underway, operations }: RunView): number {
+function stateSize({ replicas, underway, operations }: RunView): number {
   const entries = Object.values(replicas).reduce((sum, { log }) => sum + 1 + (log?.entries.length ?? 0), 0);
   return entries + underway.length + operations.length;
 }

@@ -52,8 +52,8 @@ export class RoleTransitions {
     passes: (transition: RoleTransition) => boolean = () => true,
   ): RoleTransition | undefined {
     const transitions = this.of(replica);
-    for (let place = lastIndexUpTo(transitions, event); place >= 0; place--) {
-      const transition = transitions[place];
+    for (let index = lastIndexUpTo(transitions, event); index >= 0; index--) {
+      const transition = transitions[index];
       if (transition !== undefined && passes(transition)) return transition;
     }
     return undefined;

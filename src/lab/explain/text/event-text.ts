@@ -18,9 +18,9 @@ export function eventText(recording: Recording, number: number): Phrase {
       return say`${event.from} sends ${event.to} ${messageContents(recording, event, { isQuiet })}`;
     }
     case "deliver":
-      return say`${event.to} receives ${endedContents(recording, event, number)} from ${event.from}`;
+      return say`${event.to} receives ${sentContents(recording, event, number)} from ${event.from}`;
     case "drop":
-      return say`${endedContents(recording, event, number)} from ${event.from} to ${event.to} is lost${lossWords(event)}`;
+      return say`${sentContents(recording, event, number)} from ${event.from} to ${event.to} is lost${lossReasonText(event)}`;
     case "client-invoke":
       return say`${event.client} asks for ${code(requestText(event))}`;
     case "client-return": {
@@ -45,7 +45,7 @@ export function eventText(recording: Recording, number: number): Phrase {
 }
 
 /** The reason for a drop, as a continuation of "is lost". */
-function lossWords({ reason, to }: DropEvent): string {
+function lossReasonText({ reason, to }: DropEvent): string {
   switch (reason) {
     case "partition":
       return ": the link is cut";
@@ -58,10 +58,12 @@ function lossWords({ reason, to }: DropEvent): string {
   }
 }
 
-function endedContents(recording: Recording, event: DeliverEvent | DropEvent, number: number): Phrase {
-  const heard = messageEndedBy(recording, number);
-  if (heard === undefined) return say`${code(event.message)}`;
-  return messageContents(recording, heard.sent, { isQuiet: recording.messages.isQuiet.values[heard.heard.row] === 1 });
+function sentContents(recording: Recording, event: DeliverEvent | DropEvent, number: number): Phrase {
+  const message = messageEndedBy(recording, number);
+  if (message === undefined) return say`${code(event.message)}`;
+  return messageContents(recording, message.sent, {
+    isQuiet: recording.messages.isQuiet.values[message.arrival.row] === 1,
+  });
 }
 
 function stateText({

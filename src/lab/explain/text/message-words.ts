@@ -11,8 +11,8 @@ export function messageContents(
   event: SendEvent,
   { isQuiet }: { readonly isQuiet: boolean },
 ): Phrase {
-  const ofClient = clientContents(recording, event);
-  if (ofClient !== undefined) return ofClient;
+  const clientText = clientContents(recording, event);
+  if (clientText !== undefined) return clientText;
   const { kind, isAnswer, isYes } = recording.meaningOf(event);
   switch (kind) {
     case "vote":

@@ -14,10 +14,10 @@ export function partitionWords(
   voters: readonly TraceNodeId[],
 ): Phrase {
   const { groups } = partition;
-  const small = groups.filter((group) => voters.filter((id) => group.includes(id)).length * 2 <= voters.length);
-  if (groups.length > 1 && small.length < groups.length) {
-    const off = small.flat();
-    return say`${listText(off)} ${off.length === 1 ? "is" : "are"} cut off`;
+  const minorities = groups.filter((group) => voters.filter((id) => group.includes(id)).length * 2 <= voters.length);
+  if (groups.length > 1 && minorities.length < groups.length) {
+    const isolated = minorities.flat();
+    return say`${listText(isolated)} ${isolated.length === 1 ? "is" : "are"} cut off`;
   }
   if (groups.length > 1) {
     return say`the network splits into ${groups.length} parts, none of them a majority`;
@@ -38,15 +38,17 @@ function linkWords(partition: PartitionView, replicas: readonly TraceNodeId[]): 
     const remark = oneWay === count ? "each in one direction" : `${oneWay} in one direction only`;
     return say`${count} links are cut, ${remark}`;
   }
-  const deafTo = links.filter(({ to }) => to === centre).map(({ from }) => from);
-  const muteTo = links.filter(({ from }) => from === centre).map(({ to }) => to);
-  const both = deafTo.filter((id) => muteTo.includes(id));
-  const [deaf, mute] = [deafTo, muteTo].map((ids) => ids.filter((id) => !both.includes(id)));
+  const inboundCut = links.filter(({ to }) => to === centre).map(({ from }) => from);
+  const outboundCut = links.filter(({ from }) => from === centre).map(({ to }) => to);
+  const both = inboundCut.filter((id) => outboundCut.includes(id));
+  const [inboundOnly, outboundOnly] = [inboundCut, outboundCut].map((ids) => ids.filter((id) => !both.includes(id)));
   const parts = [
     ...(both.length > 0 ? [`${centre} loses its ${both.length === 1 ? "link" : "links"} to ${listText(both)}`] : []),
-    ...(deaf !== undefined && deaf.length > 0 ? [`${centre} no longer hears ${listText(deaf)}`] : []),
-    ...(mute !== undefined && mute.length > 0
-      ? [`${listText(mute)} no longer ${mute.length === 1 ? "hears" : "hear"} ${centre}`]
+    ...(inboundOnly !== undefined && inboundOnly.length > 0
+      ? [`${centre} no longer hears ${listText(inboundOnly)}`]
+      : []),
+    ...(outboundOnly !== undefined && outboundOnly.length > 0
+      ? [`${listText(outboundOnly)} no longer ${outboundOnly.length === 1 ? "hears" : "hear"} ${centre}`]
       : []),
   ];
   return say`${parts.join("; ")}`;

@@ -15,12 +15,12 @@ export function say(
   texts: TemplateStringsArray,
   ...values: readonly (string | number | { readonly code: string } | { readonly strong: string } | Phrase)[]
 ): Phrase {
-  const parts = texts.flatMap((text, place) => {
-    const value = values[place];
+  const parts = texts.flatMap((text, index) => {
+    const value = values[index];
     if (value === undefined) return [text];
     return [text, ...(isPhrase(value) ? value : [typeof value === "number" ? String(value) : value])];
   });
-  return joined(parts);
+  return mergeStrings(parts);
 }
 
 export function code(text: string): { readonly code: string } {
@@ -36,7 +36,7 @@ function isPhrase(value: unknown): value is Phrase {
 }
 
 /** Merges adjacent plain strings. */
-function joined(parts: Phrase): Phrase {
+function mergeStrings(parts: Phrase): Phrase {
   const result: PhrasePart[] = [];
   for (const part of parts) {
     const last = result.at(-1);

@@ -14,13 +14,13 @@ export function entryStory(recording: Recording, broken: BrokenRule): StoryDraft
   const [replica] = replicas;
   const { index, term } = /entry (?<index>\d+)(?:@(?<term>\d+))?/.exec(violation.detail)?.groups ?? {};
   if (index === undefined || replica === undefined) return undefined;
-  const place = Number(index);
+  const entryIndex = Number(index);
   const view = recording.stateAfter(event);
   const log = view.replicas[replica]?.log;
-  const commit = recording.entries.commitOf(place);
-  const found = log?.entries[place - log.snapshotIndex - 1] ?? commit;
-  const name = term === undefined ? found : { index: place, term: Number(term) };
-  const origin = name && recording.entries.origin(name);
+  const commit = recording.entries.commitOf(entryIndex);
+  const found = log?.entries[entryIndex - log.snapshotIndex - 1] ?? commit;
+  const entryId = term === undefined ? found : { index: entryIndex, term: Number(term) };
+  const origin = entryId && recording.entries.origin(entryId);
   if (origin === undefined) return undefined;
   const { entry } = origin;
   const what = entryName(entry);
@@ -29,7 +29,7 @@ export function entryStory(recording: Recording, broken: BrokenRule): StoryDraft
       event: origin.event,
       at: recording.event(origin.event).at,
       name: "Written",
-      text: say`${origin.replica}, the leader of term ${entry.term}, appended ${what} as entry ${place}`,
+      text: say`${origin.replica}, the leader of term ${entry.term}, appended ${what} as entry ${entryIndex}`,
     },
   ];
   // In the other kinds of story, the commit is itself the violation.
@@ -39,7 +39,7 @@ export function entryStory(recording: Recording, broken: BrokenRule): StoryDraft
     steps.push({ event: commit.event, at: commit.at, name: "Committed", text });
   }
   steps.push(...electionSteps(recording, { replica, since: origin.event, until: event }));
-  const text = breachText(recording, broken, { replica, entry });
+  const text = violationText(recording, broken, { replica, entry });
   return { steps: [...inOrder(steps), brokenStep(broken, text)], question: say`What happened to ${what}?` };
 }
 
@@ -48,15 +48,15 @@ function electionSteps(
   recording: Recording,
   { replica, since, until }: { readonly replica: TraceNodeId; readonly since: number; readonly until: number },
 ): readonly DraftStep[] {
-  const won = recording.transitions.last(replica, until, becomesLeader);
-  if (won === undefined || won.event <= since) return [];
-  const { votes } = electionOf(recording, replica, won.event);
+  const victory = recording.transitions.last(replica, until, becomesLeader);
+  if (victory === undefined || victory.event <= since) return [];
+  const { votes } = electionOf(recording, replica, victory.event);
   const who = votes.length === 0 ? say`` : say` with the votes of ${listText(votes.map(({ from }) => from))}`;
-  const text = say`${replica} won the election for term ${won.after.term ?? "?"}${who}`;
-  return [{ event: won.event, at: won.at, name: "New leader", text, messages: votes.map(({ row }) => row) }];
+  const text = say`${replica} won the election for term ${victory.after.term ?? "?"}${who}`;
+  return [{ event: victory.event, at: victory.at, name: "New leader", text, messages: votes.map(({ row }) => row) }];
 }
 
-function breachText(
+function violationText(
   recording: Recording,
   { event, violation, rule }: BrokenRule,
   { replica, entry }: { readonly replica: TraceNodeId; readonly entry: TraceEntry },
@@ -72,9 +72,9 @@ function breachText(
   const voting = [...votersOf(view, replica), ...outgoing];
   const holders = holdersOf(view, entry).filter((id) => voting.includes(id));
   if (holders.length === 0) return say`${committed} before it was on any disk`;
-  const [now, before] = [votersOf(view, replica), outgoing].map(
+  const [newCount, oldCount] = [votersOf(view, replica), outgoing].map(
     (voters) => `${voters.filter((id) => holders.includes(id)).length} of ${voters.length}`,
   );
-  const share = outgoing.length === 0 ? `${now} members` : `${now} new members and ${before} old ones`;
+  const share = outgoing.length === 0 ? `${newCount} members` : `${newCount} new members and ${oldCount} old ones`;
   return say`${committed} when it was on ${holders.length === 1 ? "the disk" : "the disks"} of ${listText(holders)} only: ${share}`;
 }

@@ -20,8 +20,8 @@ interface StaleRead {
   readonly key: string;
   readonly operation: TracedOperation | undefined;
   /** The last entry that it had applied, and the last one that had committed. */
-  readonly had: number;
-  readonly needed: number;
+  readonly appliedIndex: number;
+  readonly commitIndex: number;
   /** The most relevant entry in between: the last write of the key, or else of any key. */
   readonly missed: { readonly commit: EntryCommit; readonly entry: TraceEntry };
   /** The leader of a later term than the one that the replica leads. */
@@ -31,10 +31,10 @@ interface StaleRead {
 export function readStory(recording: Recording, broken: BrokenRule): StoryDraft | undefined {
   const read = findStaleRead(recording, broken);
   if (read === undefined) return undefined;
-  const { replica, key, needed, missed, successor, operation } = read;
+  const { replica, key, commitIndex, missed, successor, operation } = read;
   const { commit, entry } = missed;
-  const isOfKey = entry.key === key;
-  const what = entry.index === needed || isOfKey ? entryName(entry) : say`entry ${needed}`;
+  const isSameKey = entry.key === key;
+  const what = entry.index === commitIndex || isSameKey ? entryName(entry) : say`entry ${commitIndex}`;
   const steps: DraftStep[] = [
     {
       event: commit.event,
@@ -53,7 +53,7 @@ export function readStory(recording: Recording, broken: BrokenRule): StoryDraft 
   return {
     title: titleOf(read, broken),
     detail: detailOf(recording, broken, read),
-    question: say`Why did ${operation?.invoked.client ?? "the client"} read an old ${isOfKey ? "value" : "state"}?`,
+    question: say`Why did ${operation?.invoked.client ?? "the client"} read an old ${isSameKey ? "value" : "state"}?`,
     steps: [...inOrder(steps), answered],
   };
 }
@@ -62,35 +62,45 @@ function titleOf(
   { replica, key, missed: { commit, entry }, successor }: StaleRead,
   { violation: { at } }: BrokenRule,
 ): Phrase {
-  const late = durationText(at - commit.at);
+  const delay = durationText(at - commit.at);
   if (entry.key === key) {
-    return say`${replica} returned an old value of ${code(key)}, ${late} after ${entryName(entry)} had committed`;
+    return say`${replica} returned an old value of ${code(key)}, ${delay} after ${entryName(entry)} had committed`;
   }
   if (successor !== undefined) {
     return say`${replica} answered a read ${durationText(at - successor.at)} after ${successor.replica} had replaced it as the leader`;
   }
-  return say`${replica} answered a read from an old state, ${late} after ${entryName(entry)} had committed`;
+  return say`${replica} answered a read from an old state, ${delay} after ${entryName(entry)} had committed`;
 }
 
-function detailOf({ transitions }: Recording, { event }: BrokenRule, { replica, successor, had }: StaleRead): Phrase {
+function detailOf(
+  { transitions }: Recording,
+  { event }: BrokenRule,
+  { replica, successor, appliedIndex }: StaleRead,
+): Phrase {
   const { role, term, leader } = transitions.roleStateAfter(replica, event);
   if (successor !== undefined) {
     const { replica: other, after, at } = successor;
     return say`${replica} still acts as the leader of term ${term ?? "?"}. ${other} has led term ${after.term ?? "?"} since ${seconds(at)}, and ${replica} does not know.`;
   }
-  if (role === "leader") return say`${replica} leads, but had applied only the entries up to ${had}.`;
+  if (role === "leader") return say`${replica} leads, but had applied only the entries up to ${appliedIndex}.`;
   const standing = leader === replica ? "considers itself the leader" : `follows ${leader}`;
-  return say`${replica} ${leader === undefined ? "knows of no leader" : standing}, and had applied only the entries up to ${had}.`;
+  return say`${replica} ${leader === undefined ? "knows of no leader" : standing}, and had applied only the entries up to ${appliedIndex}.`;
 }
 
 function findStaleRead(recording: Recording, { violation, event }: BrokenRule): StaleRead | undefined {
-  const { replica, key, client, had = 0, needed = 0 } = DETAIL.exec(violation.detail)?.groups ?? {};
+  const {
+    replica,
+    key,
+    client,
+    had: appliedIndex = 0,
+    needed: commitIndex = 0,
+  } = DETAIL.exec(violation.detail)?.groups ?? {};
   if (replica === undefined || key === undefined) return undefined;
   const operation = recording.operations.all.findLast(
-    ({ invoked, event: begun }) => begun < event && invoked.client === client && invoked.key === key,
+    ({ invoked, event: invokeEvent }) => invokeEvent < event && invoked.client === client && invoked.key === key,
   );
   const missed = [];
-  for (let index = Number(needed); index > Number(had); index--) {
+  for (let index = Number(commitIndex); index > Number(appliedIndex); index--) {
     const commit = recording.entries.commitOf(index);
     const entry = commit && recording.entries.origin(commit)?.entry;
     if (commit !== undefined && entry !== undefined) missed.push({ commit, entry });
@@ -99,7 +109,15 @@ function findStaleRead(recording: Recording, { violation, event }: BrokenRule): 
     missed.find(({ entry }) => entry.key === key) ?? missed.find(({ entry }) => entry.key !== undefined) ?? missed[0];
   if (main === undefined) return undefined;
   const successor = newerLeader(recording, event, replica);
-  return { replica, key, operation, had: Number(had), needed: Number(needed), missed: main, successor };
+  return {
+    replica,
+    key,
+    operation,
+    appliedIndex: Number(appliedIndex),
+    commitIndex: Number(commitIndex),
+    missed: main,
+    successor,
+  };
 }
 
 function newerLeader({ transitions }: Recording, event: number, replica: TraceNodeId): RoleTransition | undefined {
@@ -147,20 +165,20 @@ function successionSteps(recording: Recording, successor: RoleTransition, old: T
 function confirmationSteps(
   recording: Recording,
   { event }: BrokenRule,
-  { replica, operation, needed }: StaleRead,
+  { replica, operation, commitIndex }: StaleRead,
 ): readonly DraftStep[] {
   for (let number = event; number > (operation?.event ?? event); number--) {
-    const heard = recording.event(number).type === "deliver" ? messageEndedBy(recording, number) : undefined;
-    if (heard?.sent.to !== replica) continue;
-    const { kind, isAnswer } = recording.meaningOf(heard.sent);
-    const { index } = / at (?<index>\d+)$/.exec(heard.sent.summary ?? "")?.groups ?? {};
+    const message = recording.event(number).type === "deliver" ? messageEndedBy(recording, number) : undefined;
+    if (message?.sent.to !== replica) continue;
+    const { kind, isAnswer } = recording.meaningOf(message.sent);
+    const { index } = / at (?<index>\d+)$/.exec(message.sent.summary ?? "")?.groups ?? {};
     if (kind !== "read" || !isAnswer || index === undefined) continue;
-    const { from, at } = heard.sent;
+    const { from, at } = message.sent;
     const text =
-      Number(index) < needed
-        ? say`${strong(`${from} said that entry ${index} is enough`)}, though ${needed} had committed`
+      Number(index) < commitIndex
+        ? say`${strong(`${from} said that entry ${index} is enough`)}, though ${commitIndex} had committed`
         : say`${from} said that the read needs entry ${index}`;
-    return [{ event: heard.sentEvent, at, name: "Asked", text, messages: [heard.heard.row] }];
+    return [{ event: message.sentEvent, at, name: "Asked", text, messages: [message.arrival.row] }];
   }
   return [];
 }
@@ -169,19 +187,19 @@ function confirmationSteps(
 function answerText(
   recording: Recording,
   { event }: BrokenRule,
-  { replica, operation, had, needed }: StaleRead,
+  { replica, operation, appliedIndex, commitIndex }: StaleRead,
 ): Phrase {
   const answered = strong(`${replica} answered from its own store`);
   const isLeader = recording.transitions.roleStateAfter(replica, event).role === "leader";
   const voters = recording.votersAt(recording.event(event).at);
-  if (isLeader && heardSince(recording, { replica, operation, event }) < majoritySize(voters.length)) {
+  if (isLeader && countResponders(recording, { replica, operation, event }) < majoritySize(voters.length)) {
     return say`${answered}, without asking a majority whether it still leads`;
   }
-  return say`${answered} at entry ${had}, without waiting for entry ${needed}`;
+  return say`${answered} at entry ${appliedIndex}, without waiting for entry ${commitIndex}`;
 }
 
 /** Counts the replica itself and the peers from which it received a message that was sent after the request arrived. */
-function heardSince(
+function countResponders(
   recording: Recording,
   {
     replica,
@@ -189,14 +207,14 @@ function heardSince(
     event,
   }: { readonly replica: TraceNodeId; readonly operation: TracedOperation | undefined; readonly event: number },
 ): number {
-  const heard = new Set([replica]);
-  let askedAt = Number.POSITIVE_INFINITY;
+  const responders = new Set([replica]);
+  let requestAt = Number.POSITIVE_INFINITY;
   for (let number = operation?.event ?? event; number < event; number++) {
     const each = recording.event(number);
     if (each.type !== "deliver" || each.to !== replica) continue;
-    if (each.from === operation?.invoked.client) askedAt = Math.min(askedAt, each.at);
+    if (each.from === operation?.invoked.client) requestAt = Math.min(requestAt, each.at);
     const sentAt = messageEndedBy(recording, number)?.sent.at ?? 0;
-    if (sentAt >= askedAt && recording.replicas.includes(each.from)) heard.add(each.from);
+    if (sentAt >= requestAt && recording.replicas.includes(each.from)) responders.add(each.from);
   }
-  return heard.size;
+  return responders.size;
 }

@@ -44,20 +44,20 @@ export function stallStory(recording: Recording, broken: BrokenRule): StoryDraft
 
 /** Describes the two most frequent candidates: how many elections each started, and who rejected its last request. */
 function campaignSteps(recording: Recording, { since, until }: { since: number; until: number }): readonly DraftStep[] {
-  const asked = new Map<TraceNodeId, { times: number; event: number; refusedBy: Set<TraceNodeId> }>();
+  const campaigns = new Map<TraceNodeId, { times: number; event: number; refusedBy: Set<TraceNodeId> }>();
   for (let number = since; number < until; number++) {
     const event = recording.event(number);
     if (event.type === "timer" && event.timer === "election" && event.action === "fire") {
-      const known = asked.get(event.replica);
-      asked.set(event.replica, { times: (known?.times ?? 0) + 1, event: number, refusedBy: new Set() });
+      const known = campaigns.get(event.replica);
+      campaigns.set(event.replica, { times: (known?.times ?? 0) + 1, event: number, refusedBy: new Set() });
     }
     if (event.type !== "deliver") continue;
     const sent = messageEndedBy(recording, number)?.sent;
     const meaning = sent && recording.meaningOf(sent);
     const isVote = meaning?.kind === "vote" || meaning?.kind === "pre-vote";
-    if (isVote && meaning.isYes === false) asked.get(event.to)?.refusedBy.add(event.from);
+    if (isVote && meaning.isYes === false) campaigns.get(event.to)?.refusedBy.add(event.from);
   }
-  return [...asked]
+  return [...campaigns]
     .toSorted(([, one], [, other]) => other.times - one.times)
     .slice(0, 2)
     .map(([replica, { times, event, refusedBy }]) => {

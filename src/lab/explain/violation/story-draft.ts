@@ -39,7 +39,7 @@ export function brokenStep({ event, violation: { at }, rule }: BrokenRule, text:
 /** Sorts steps chronologically and removes duplicates. */
 export function inOrder(steps: readonly DraftStep[]): readonly DraftStep[] {
   const unique = steps.filter(
-    ({ event, name }, place) => steps.findIndex((step) => step.event === event && step.name === name) === place,
+    ({ event, name }, index) => steps.findIndex((step) => step.event === event && step.name === name) === index,
   );
   return unique.toSorted((one, other) => one.event - other.event);
 }

@@ -8,12 +8,12 @@ export function thrownStory(recording: Recording, broken: BrokenRule): StoryDraf
   const [error = ""] = detail.split("\n");
   // Older traces have no steps.
   const hasSteps = recording.events.some((event) => "step" in event);
-  const steps = recording.events.flatMap((event, place): DraftStep[] => {
+  const steps = recording.events.flatMap((event, index): DraftStep[] => {
     if (event.type !== "annotation") return [];
     const { at, step, topic } = event;
     if (hasSteps ? !step?.isReported || step.kind === "error" : topic !== "fault") return [];
     const text = step ? `${event.replica} ${event.text}${step.result ? ` → ${step.result}` : ""}` : event.text;
-    return [{ event: place + 1, at, name: step?.site ?? "Fault", text: say`${text}` }];
+    return [{ event: index + 1, at, name: step?.site ?? "Fault", text: say`${text}` }];
   });
   return {
     badge: `Error in ${replica}`,

@@ -7,9 +7,9 @@ import type { Recording } from "../recording/recording.ts";
 import type { Story, StoryStep } from "../story-parts.ts";
 import { eventText } from "../text/event-text.ts";
 import { type Phrase, say, strong } from "../text/phrase.ts";
-import { chainOf } from "../why/causes.ts";
+import { causalChain } from "../why/causes.ts";
 import type { ExplanationStep } from "../why/question.ts";
-import { answerStory, twiceStory } from "./answer-story.ts";
+import { answerStory, duplicateStory } from "./answer-story.ts";
 import { entryStory } from "./entry-story.ts";
 import { readStory } from "./read-story.ts";
 import { stallStory } from "./stall-story.ts";
@@ -27,7 +27,7 @@ const DRAFTERS: Readonly<Record<StoryKind, (recording: Recording, broken: Broken
   "minority-commit": entryStory,
   read: readStory,
   answer: answerStory,
-  duplicate: twiceStory,
+  duplicate: duplicateStory,
   stall: stallStory,
 };
 
@@ -44,8 +44,8 @@ export function violationStory(
   const draft = specificStory(recording, broken) ?? chainStory(recording, broken);
   const toChange = draft.toChange ?? (words && say`${words.toChange}`);
   const order = rule?.isAboutAnswers ? legalOrder(recording) : undefined;
-  const own = shortDetail(violation) === violation.rule ? undefined : say`${shortDetail(violation)}.`;
-  const detail = draft.detail ?? (words === undefined ? own : say`${words.harm}`);
+  const reportedDetail = shortDetail(violation) === violation.rule ? undefined : say`${shortDetail(violation)}.`;
+  const detail = draft.detail ?? (words === undefined ? reportedDetail : say`${words.harm}`);
   return {
     badge:
       draft.badge ??
@@ -87,19 +87,19 @@ function chainStory(recording: Recording, broken: BrokenRule): StoryDraft {
   const { event, violation, replicas } = broken;
   const { oracle } = violation;
   // The latest events do not explain a state divergence, or a violation that names no replica.
-  const isSudden = oracle !== "state-hash" && (replicas.length > 0 || oracle === "assertion");
-  const last = isSudden ? lastEventBefore(recording, event, replicas) : undefined;
-  const chain = last === undefined ? [] : chainOf(recording, last, { max: STEPS_MAX - 1 }).toReversed();
+  const hasRecentCause = oracle !== "state-hash" && (replicas.length > 0 || oracle === "assertion");
+  const last = hasRecentCause ? lastEventBefore(recording, event, replicas) : undefined;
+  const chain = last === undefined ? [] : causalChain(recording, last, { max: STEPS_MAX - 1 }).toReversed();
   const steps = chain.map((number): DraftStep => {
     const { at, type } = recording.event(number);
     return { event: number, at, name: STEP_NAMES[type] ?? "Before", text: eventText(recording, number) };
   });
-  const before = steps.length > 0 ? steps : lifeSteps(recording, event, replicas);
+  const before = steps.length > 0 ? steps : lifecycleSteps(recording, event, replicas);
   return { steps: [...before, brokenStep(broken, say`${strong(shortDetail(violation))}`)] };
 }
 
 /** A replica's last restarts, crashes and installed snapshots, which can make its state differ from the others'. */
-function lifeSteps(recording: Recording, event: number, [replica]: readonly TraceNodeId[]): readonly DraftStep[] {
+function lifecycleSteps(recording: Recording, event: number, [replica]: readonly TraceNodeId[]): readonly DraftStep[] {
   const steps: DraftStep[] = [];
   for (let number = event - 1; number >= 1 && steps.length < 3; number--) {
     const each = recording.event(number);
@@ -151,8 +151,8 @@ function eventOwner(event: TraceEvent): TraceNodeId | undefined {
 /** The last STEPS_MAX steps, each with the time range that a page shows for it. */
 function withTimeRanges(steps: readonly DraftStep[]): readonly StoryStep[] {
   const last = steps.slice(-STEPS_MAX);
-  return last.map((step, place) => {
-    const next: ExplanationStep | undefined = last[place + 1];
+  return last.map((step, index) => {
+    const next: ExplanationStep | undefined = last[index + 1];
     return {
       ...step,
       from: Math.max(0, step.at - 20),

@@ -44,14 +44,21 @@ function electionSteps(
   recording: Recording,
   { replica, before }: { replica: TraceNodeId; before: number },
 ): StoryDraft["steps"] {
-  const { timer, asked, votes, preVotes } = electionOf(recording, replica, before - 1);
+  const { timer, voteRequest, votes, preVotes } = electionOf(recording, replica, before - 1);
   const steps: StoryDraft["steps"][number][] = [];
   if (timer !== undefined) steps.push({ ...timer, name: "Timer", text: say`the election timer of ${replica} fired` });
-  if (asked !== undefined) steps.push({ ...asked, name: "Vote request", text: say`${replica} asked for votes` });
-  const [pre] = preVotes;
-  if (pre !== undefined && asked === undefined) {
+  if (voteRequest !== undefined)
+    steps.push({ ...voteRequest, name: "Vote request", text: say`${replica} asked for votes` });
+  const [preVote] = preVotes;
+  if (preVote !== undefined && voteRequest === undefined) {
     const text = say`${listText(preVotes.map(({ from }) => from))} granted a pre-vote, which does not count as a vote`;
-    steps.push({ event: pre.event, at: pre.at, name: "Pre-vote", text, messages: preVotes.map(({ row }) => row) });
+    steps.push({
+      event: preVote.event,
+      at: preVote.at,
+      name: "Pre-vote",
+      text,
+      messages: preVotes.map(({ row }) => row),
+    });
   }
   const [vote] = votes;
   if (vote !== undefined) {

@@ -7,7 +7,11 @@ import { messageEndedBy } from "./election.ts";
 const ANSWER_MS_MAX = 1000;
 
 /** Returns an event followed by its chain of causes, with at most `max` events in total. */
-export function chainOf(recording: Recording, number: number, { max }: { readonly max: number }): readonly number[] {
+export function causalChain(
+  recording: Recording,
+  number: number,
+  { max }: { readonly max: number },
+): readonly number[] {
   const chain = [number];
   for (
     let next = directCause(recording, number);
@@ -27,7 +31,7 @@ function directCause(recording: Recording, number: number): number | undefined {
     case "drop":
       return messageEndedBy(recording, number)?.sentEvent;
     case "client-return":
-      return lastBefore(recording, number, (each) => isFor(each, event.client));
+      return lastBefore(recording, number, (each) => isDeliveryTo(each, event.client));
     case "send":
       return triggeringInput(recording, number, event.from) ?? answeredRequest(recording, number);
     case "persist":
@@ -48,7 +52,7 @@ function triggeringInput(recording: Recording, number: number, replica: TraceNod
     recording,
     number,
     (each) =>
-      isFor(each, replica) ||
+      isDeliveryTo(each, replica) ||
       ("replica" in each &&
         each.replica === replica &&
         ((each.type === "timer" && each.action === "fire") ||
@@ -67,7 +71,7 @@ function answeredRequest(recording: Recording, number: number): number | undefin
   return lastBefore(
     recording,
     number,
-    (each) => isFor(each, event.from) && each.from === event.to,
+    (each) => isDeliveryTo(each, event.from) && each.from === event.to,
     event.at - ANSWER_MS_MAX,
   );
 }
@@ -88,7 +92,7 @@ function writeStart(recording: Recording, number: number): number | undefined {
   );
 }
 
-function isFor(event: TraceEvent, name: string): event is Extract<TraceEvent, { type: "deliver" }> {
+function isDeliveryTo(event: TraceEvent, name: string): event is Extract<TraceEvent, { type: "deliver" }> {
   return event.type === "deliver" && event.to === name;
 }
 

@@ -26,7 +26,7 @@ export interface Election {
   /** The notification of the leader's crash that started the election, if any. */
   readonly deathNotice: { readonly event: number; readonly at: number; readonly dead: TraceNodeId } | undefined;
   /** The candidate's first vote request. */
-  readonly asked: { readonly event: number; readonly at: number } | undefined;
+  readonly voteRequest: { readonly event: number; readonly at: number } | undefined;
 }
 
 type ElectionDraft = { -readonly [Field in keyof Election]: Election[Field] };
@@ -39,7 +39,7 @@ export function electionOf(recording: Recording, candidate: TraceNodeId, event: 
     handover: undefined,
     timer: undefined,
     deathNotice: undefined,
-    asked: undefined,
+    voteRequest: undefined,
   };
   const earliestAt = recording.event(event).at - ELECTION_MS_MAX;
   for (let number = event; number >= 1; number--) {
@@ -51,7 +51,7 @@ export function electionOf(recording: Recording, candidate: TraceNodeId, event: 
     if (dead !== undefined) return { ...election, deathNotice: { ...moment, dead } };
     if (each.type === "send" && each.from === candidate) {
       const { kind, isAnswer } = recording.meaningOf(each);
-      if (kind === "vote" && !isAnswer) election.asked = moment;
+      if (kind === "vote" && !isAnswer) election.voteRequest = moment;
       else if (precedesElection(election, kind, each.at)) break;
     } else if (each.type === "deliver" && each.to === candidate) {
       noteArrival(election, recording, number);
@@ -66,17 +66,17 @@ function isElectionTimeout(replica: TraceNodeId, event: TraceEvent): boolean {
 }
 
 /** Of the messages that a candidate sent before its vote requests, only pre-votes belong to the election. */
-function precedesElection({ asked }: Election, kind: MessageKind, sentAt: number): boolean {
-  return asked !== undefined && asked.at !== sentAt && kind !== "pre-vote";
+function precedesElection({ voteRequest }: Election, kind: MessageKind, sentAt: number): boolean {
+  return voteRequest !== undefined && voteRequest.at !== sentAt && kind !== "pre-vote";
 }
 
 function noteArrival(election: ElectionDraft, recording: Recording, event: number): void {
   const message = messageEndedBy(recording, event);
   if (message === undefined) return;
   const { kind, isYes, isAnswer } = recording.meaningOf(message.sent);
-  if (kind === "vote" && isYes) election.votes = withEarlierVote(election.votes, message.heard);
-  if (kind === "pre-vote" && isYes) election.preVotes = withEarlierVote(election.preVotes, message.heard);
-  if (kind === "handover" && !isAnswer) election.handover = message.heard;
+  if (kind === "vote" && isYes) election.votes = withEarlierVote(election.votes, message.arrival);
+  if (kind === "pre-vote" && isYes) election.preVotes = withEarlierVote(election.preVotes, message.arrival);
+  if (kind === "handover" && !isAnswer) election.handover = message.arrival;
 }
 
 /** The dead member, if this event is a death notice to the replica. */
@@ -89,7 +89,7 @@ function deathNoticeFor(replica: TraceNodeId, event: TraceEvent): TraceNodeId | 
 export function messageEndedBy(
   recording: Recording,
   event: number,
-): { readonly heard: Arrival; readonly sent: SendEvent; readonly sentEvent: number } | undefined {
+): { readonly arrival: Arrival; readonly sent: SendEvent; readonly sentEvent: number } | undefined {
   const end = recording.event(event);
   if (end.type !== "deliver" && end.type !== "drop") return undefined;
   const row = recording.messages.rowOf(end.id);
@@ -97,7 +97,7 @@ export function messageEndedBy(
   if (row === undefined || sentEvent === undefined) return undefined;
   const sent = recording.event(sentEvent);
   if (sent.type !== "send") return undefined;
-  return { heard: { event, at: end.at, from: end.from, row }, sent, sentEvent };
+  return { arrival: { event, at: end.at, from: end.from, row }, sent, sentEvent };
 }
 
 /** The scan runs backwards, so each vote goes in front, and replaces a later copy of itself. */

@@ -23,28 +23,30 @@ export function leadershipEndOf(
   { event: until, at: untilAt, except }: { readonly event: number; readonly at: number; readonly except?: TraceNodeId },
 ): LeadershipEnd | undefined {
   const { transitions, partitions } = recording;
-  const won = transitions.all.findLast((each) => each.event < until && becomesLeader(each) && each.replica !== except);
-  if (won === undefined) return undefined;
-  const { replica: leader } = won;
-  const { term } = won.after;
+  const victory = transitions.all.findLast(
+    (each) => each.event < until && becomesLeader(each) && each.replica !== except,
+  );
+  if (victory === undefined) return undefined;
+  const { replica: leader } = victory;
+  const { term } = victory.after;
   const name = `${leader}, ${term === undefined ? "which acted as the leader" : `the leader of term ${term}`},`;
   const end = transitions
     .of(leader)
-    .find(({ event, after }) => event > won.event && event < until && after.role !== "leader");
+    .find(({ event, after }) => event > victory.event && event < until && after.role !== "leader");
   if (end !== undefined && (end.after.role === "dead" || end.after.role === "paused")) {
-    const was = end.after.role === "dead" ? "crashed" : "was paused";
-    const text = say`${name} ${was} at ${seconds(end.at)}`;
+    const verb = end.after.role === "dead" ? "crashed" : "was paused";
+    const text = say`${name} ${verb} at ${seconds(end.at)}`;
     return { event: end.event, at: end.at, leader, text };
   }
   const cut = partitions.all.findLast(
     (each) =>
       each.from <= (end?.at ?? untilAt) &&
-      each.to > won.at &&
+      each.to > victory.at &&
       !reachesMajority(each, leader, recording.votersAt(each.from)),
   );
-  const stepped = end === undefined || term === undefined ? "" : ` and stepped down at ${seconds(end.at)}`;
+  const stepDownText = end === undefined || term === undefined ? "" : ` and stepped down at ${seconds(end.at)}`;
   if (cut !== undefined) {
-    const text = say`${name} was cut off at ${seconds(cut.from)}${stepped}`;
+    const text = say`${name} was cut off at ${seconds(cut.from)}${stepDownText}`;
     return { event: cut.event, at: cut.from, leader, text };
   }
   if (end === undefined) return undefined;

@@ -1,7 +1,7 @@
 // The explanation of a log entry: committed, not committed yet, or replaced.
 import type { RunView, TraceEntry, TraceNodeId } from "../../trace/index.ts";
 import { type EntryCommit, holdersOf } from "../recording/entries.ts";
-import { canDecide, majoritySize, sideOf, votersOf } from "../recording/reach.ts";
+import { formsQuorum, majoritySize, reachableFrom, votersOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { type Phrase, say } from "../text/phrase.ts";
 import { entryName, listText } from "../text/words.ts";
@@ -17,11 +17,11 @@ export function whyEntry(
   if (entry === undefined) return undefined;
   const known = recording.entries.commitOf(index);
   const commit = known !== undefined && known.event <= event ? known : undefined;
-  const fate =
+  const outcomeStep =
     commit === undefined
       ? waitingStep(recording, { view, entry, event, replica })
       : commitStep(recording, { commit, entry, voters: votersOf(view, replica).length });
-  return { question: questionOf(entry, commit), steps: [fate, ...beginningSteps(recording, entry)] };
+  return { question: questionOf(entry, commit), steps: [outcomeStep, ...originSteps(recording, entry)] };
 }
 
 function questionOf(entry: TraceEntry, commit: EntryCommit | undefined): Phrase {
@@ -60,7 +60,7 @@ function waitingStep(
   const copies = `it is on ${holders.length} of ${voters.length} disks`;
   const leader = Object.entries(view.replicas).find(([, { role, status }]) => role === "leader" && status === "up");
   const term = leader?.[1].term ?? entry.term;
-  if (!canDecide(view, holders, replica)) {
+  if (!formsQuorum(view, holders, replica)) {
     return { event, at, text: say`${copies}, and ${majoritySize(voters.length)} are needed`, rule: "Raft §5.3" };
   }
   if (term > entry.term) {
@@ -75,13 +75,13 @@ function waitingStep(
 }
 
 /** The leader that appended the entry, and the client that requested it. */
-function beginningSteps(recording: Recording, entry: TraceEntry): readonly ExplanationStep[] {
+function originSteps(recording: Recording, entry: TraceEntry): readonly ExplanationStep[] {
   const origin = recording.entries.origin(entry);
   if (origin === undefined) return [];
   const { event, replica } = origin;
   const view = recording.stateAfter(event);
   const voters = votersOf(view, replica);
-  const side = sideOf(view.partition, replica, voters);
+  const side = reachableFrom(view.partition, replica, voters);
   const reach = side.length < voters.length ? `, while it reached ${side.length} of ${voters.length} members` : "";
   const text = say`${replica}, the leader of term ${entry.term}, appended it${reach}`;
   const steps: ExplanationStep[] = [{ event, at: recording.event(event).at, text }];

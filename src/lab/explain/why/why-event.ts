@@ -4,7 +4,7 @@ import type { Recording } from "../recording/recording.ts";
 import { changesRole } from "../recording/role-transitions.ts";
 import { eventText } from "../text/event-text.ts";
 import { say } from "../text/phrase.ts";
-import { chainOf } from "./causes.ts";
+import { causalChain } from "./causes.ts";
 import { messageEndedBy } from "./election.ts";
 import { leadershipEndOf } from "./leadership-end.ts";
 import type { Explanation, ExplanationStep } from "./question.ts";
@@ -34,7 +34,7 @@ export function whyEvent(recording: Recording, number: number): Explanation | un
       if (transition !== undefined && changesRole(transition) && transition.after.role !== "follower") {
         return whyRole(recording, { replica: transition.replica, event: number });
       }
-      return { question: say`Why this: ${eventText(recording, number)}?`, steps: stepsOf(recording, number) };
+      return { question: say`Why this: ${eventText(recording, number)}?`, steps: causeSteps(recording, number) };
     }
   }
 }
@@ -48,16 +48,21 @@ function whyLost(recording: Recording, { at, to, from, reason, detail }: DropEve
   if (cut !== undefined) steps.push({ event: cut.event, at: cut.from, text: eventText(recording, cut.event) });
   else if (death !== undefined)
     steps.push({ event: death.event, at: death.at, text: eventText(recording, death.event) });
-  else steps.push({ event: number, at, text: say`${detail ?? LOSSES[reason] ?? `it was lost: ${reason}`}` });
-  const sent = messageEndedBy(recording, number);
-  if (sent !== undefined) {
-    const { sentEvent, heard } = sent;
-    steps.push({ event: sentEvent, at: sent.sent.at, text: eventText(recording, sentEvent), messages: [heard.row] });
+  else steps.push({ event: number, at, text: say`${detail ?? LOSS_REASONS[reason] ?? `it was lost: ${reason}`}` });
+  const message = messageEndedBy(recording, number);
+  if (message !== undefined) {
+    const { sentEvent, arrival } = message;
+    steps.push({
+      event: sentEvent,
+      at: message.sent.at,
+      text: eventText(recording, sentEvent),
+      messages: [arrival.row],
+    });
   }
   return { question: say`Why was this message from ${from} to ${to} lost?`, steps };
 }
 
-const LOSSES: Readonly<Record<string, string>> = {
+const LOSS_REASONS: Readonly<Record<string, string>> = {
   loss: "the simulated network dropped it at random",
   aimed: "an injected fault dropped this message",
   "not-ready": "its receiver was not ready yet",
@@ -65,8 +70,8 @@ const LOSSES: Readonly<Record<string, string>> = {
   malformed: "it was not well-formed",
 };
 
-function stepsOf(recording: Recording, number: number): readonly ExplanationStep[] {
-  const [, ...causes] = chainOf(recording, number, { max: STEPS_MAX });
+function causeSteps(recording: Recording, number: number): readonly ExplanationStep[] {
+  const [, ...causes] = causalChain(recording, number, { max: STEPS_MAX });
   const steps: ExplanationStep[] = causes.map((event) => {
     const cause = recording.event(event);
     const row = cause.type === "deliver" || cause.type === "send" ? recording.messages.rowOf(cause.id) : undefined;

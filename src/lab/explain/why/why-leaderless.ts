@@ -14,25 +14,28 @@ export function whyLeaderless(
   const last = recording.transitions.last(replica, event, ({ before }) => before.role !== "paused");
   return {
     question: say`Why does ${replica} have no leader?`,
-    steps: [...(last === undefined ? [] : [ownStep(recording, last)]), leaderStep(recording, { replica, event })],
+    steps: [
+      ...(last === undefined ? [] : [transitionStep(recording, last)]),
+      leaderStep(recording, { replica, event }),
+    ],
   };
 }
 
 /** Explains the transition that left the replica without a leader. */
-function ownStep(recording: Recording, { event, at, replica, before, after }: RoleTransition): ExplanationStep {
+function transitionStep(recording: Recording, { event, at, replica, before, after }: RoleTransition): ExplanationStep {
   const isNew = before.role === undefined || before.role === "dead";
   if (isNew) return { event, at, text: say`it started, and members start as followers`, rule: "Raft §5.2" };
   if (after.term === before.term) return { event, at, text: say`it asked for votes, and did not get enough` };
-  const heard = event > 1 ? messageEndedBy(recording, event - 1) : undefined;
+  const message = event > 1 ? messageEndedBy(recording, event - 1) : undefined;
   const term = after.term ?? "?";
-  if (heard?.sent.to !== replica)
+  if (message?.sent.to !== replica)
     return { event, at, text: say`it entered term ${term}, and has not heard from a leader in that term` };
-  const { kind, isAnswer } = recording.meaningOf(heard.sent);
+  const { kind, isAnswer } = recording.meaningOf(message.sent);
   const text =
     kind === "vote" && !isAnswer
-      ? say`${heard.sent.from} asked for its vote in term ${term}`
-      : say`it heard of term ${term} from ${heard.sent.from}`;
-  return { event, at, text, messages: [heard.heard.row], rule: "Raft §5.1" };
+      ? say`${message.sent.from} asked for its vote in term ${term}`
+      : say`it heard of term ${term} from ${message.sent.from}`;
+  return { event, at, text, messages: [message.arrival.row], rule: "Raft §5.1" };
 }
 
 /** The state of the latest leader: out of contact, gone, or not elected yet. */

@@ -1,7 +1,7 @@
 // The explanation of a client operation's result.
 import type { DeliverEvent, DropEvent, SendEvent } from "../../trace/index.ts";
 import type { TracedOperation } from "../recording/operations.ts";
-import { majoritySize, sideOf } from "../recording/reach.ts";
+import { majoritySize, reachableFrom } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { becomesLeader } from "../recording/role-transitions.ts";
 import { code, type Phrase, say, strong } from "../text/phrase.ts";
@@ -44,7 +44,7 @@ export function whyOperation(recording: Recording, number: number): Explanation 
   }
   const question =
     returned?.outcome === "fail" ? say`Why did ${what} fail?` : say`Why is the outcome of ${what} unknown?`;
-  return { question, steps: [...unknownSteps(recording, operation, attempts), first] };
+  return { question, steps: [...unknownOutcomeSteps(recording, operation, attempts), first] };
 }
 
 function answerSteps(
@@ -69,10 +69,11 @@ function answerSteps(
     });
   }
   // A slow response is often caused by an election.
-  const won = recording.transitions.all.findLast(
+  const victory = recording.transitions.all.findLast(
     (each) => each.at > invoked.at && each.at < returned.at && becomesLeader(each),
   );
-  if (won !== undefined) steps.push({ event: won.event, at: won.at, text: say`${won.replica} became the leader` });
+  if (victory !== undefined)
+    steps.push({ event: victory.event, at: victory.at, text: say`${victory.replica} became the leader` });
   const origin = recording.entries.ofOperation(invoked.operation);
   const commit = origin === undefined ? undefined : recording.entries.commitOf(origin.entry.index);
   if (origin !== undefined && commit !== undefined && commit.term === origin.entry.term) {
@@ -90,13 +91,17 @@ function answerSteps(
 }
 
 /** For a read: the last write of the key that had committed when it was answered. */
-function readSteps(recording: Recording, { invoked }: TracedOperation, answered: number): readonly ExplanationStep[] {
+function readSteps(
+  recording: Recording,
+  { invoked }: TracedOperation,
+  answerEvent: number,
+): readonly ExplanationStep[] {
   const { entries } = recording;
   const last = entries.last?.index ?? 0;
   for (let index = last; index > last - WRITES_MAX; index--) {
     const commit = entries.commitOf(index);
     const entry = commit && entries.origin(commit)?.entry;
-    if (commit === undefined || commit.event > answered || entry?.key !== invoked.key) continue;
+    if (commit === undefined || commit.event > answerEvent || entry?.key !== invoked.key) continue;
     // A compare-and-swap may have failed. Only the response to its client shows that.
     const result =
       entry.operation === undefined ? undefined : recording.operations.of(entry.operation)?.returned?.value;
@@ -109,7 +114,7 @@ function readSteps(recording: Recording, { invoked }: TracedOperation, answered:
   return [];
 }
 
-function unknownSteps(
+function unknownOutcomeSteps(
   recording: Recording,
   operation: TracedOperation,
   attempts: readonly Attempt[],
@@ -162,9 +167,9 @@ function attemptStep(recording: Recording, { event, sent, row, end: arrival, ans
   if (answer !== undefined) return { ...base, text: say`it went to ${to}, which was not the leader and rejected it` };
   const cut = recording.partitions.at(sent.at);
   const voters = recording.votersAt(sent.at);
-  const side = sideOf(cut, to, voters).length;
-  if (side < majoritySize(voters.length)) {
-    return { ...base, text: say`it went to ${to}, which reached only ${side} of ${voters.length} members` };
+  const reachableCount = reachableFrom(cut, to, voters).length;
+  if (reachableCount < majoritySize(voters.length)) {
+    return { ...base, text: say`it went to ${to}, which reached only ${reachableCount} of ${voters.length} members` };
   }
   return { ...base, text: say`it went to ${to}, which did not respond in time` };
 }
@@ -181,11 +186,12 @@ function attemptsOf(
     if (event.type === "send" && event.from === client && (event.operation ?? operation) === operation) {
       attempts.push({ event: number, sent: event, row: recording.messages.rowOf(event.id) ?? 0 });
     } else if (event.type === "deliver" && event.to === client) {
-      const heard = messageEndedBy(recording, number);
+      const message = messageEndedBy(recording, number);
       // After a change of leader, another replica may answer.
       const attempt = attempts.findLast(({ sent }) => sent.to === event.from) ?? attempts.at(-1);
-      if (heard === undefined || attempt === undefined || (heard.sent.operation ?? operation) !== operation) continue;
-      attempt.answer = { event: heard.sentEvent, sent: heard.sent, row: heard.heard.row };
+      if (message === undefined || attempt === undefined || (message.sent.operation ?? operation) !== operation)
+        continue;
+      attempt.answer = { event: message.sentEvent, sent: message.sent, row: message.arrival.row };
     } else if ((event.type === "deliver" || event.type === "drop") && event.from === client) {
       const attempt = attempts.findLast(({ sent }) => sent.id === event.id);
       if (attempt !== undefined) attempt.end = event;

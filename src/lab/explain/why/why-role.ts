@@ -32,7 +32,7 @@ export function whyRole(
     case "paused":
       return {
         question: say`Why is ${replica} ${transition.after.role === "dead" ? "down" : "paused"}?`,
-        steps: [endStep(recording, transition)],
+        steps: [downStep(recording, transition)],
       };
     case undefined:
       return undefined;
@@ -85,7 +85,7 @@ function electionSteps(
   const steps: ExplanationStep[] = [];
   if (isWon) steps.push(voteStep(recording, transition, election));
   if (election.preVotes.length > 0) {
-    const text = say`${listText(namesOf(election.preVotes))} granted its pre-vote request`;
+    const text = say`${listText(sendersOf(election.preVotes))} granted its pre-vote request`;
     steps.push({
       ...lastArrival(election.preVotes),
       text,
@@ -102,7 +102,7 @@ function electionSteps(
   if (timer !== undefined) {
     steps.push({
       ...timer,
-      text: say`its election timer fired${silenceWords(recording, transition)}`,
+      text: say`its election timer fired${silenceText(recording, transition)}`,
       rule: "Raft §5.2",
     });
   }
@@ -132,34 +132,34 @@ function voteStep(
   { votes }: Election,
 ): ExplanationStep {
   const voters = votersOf(recording.stateAfter(event), replica);
-  const others = namesOf(votes).filter((id) => voters.includes(id) && id !== replica);
+  const others = sendersOf(votes).filter((id) => voters.includes(id) && id !== replica);
   const inTerm = after.term === undefined ? "" : ` in term ${after.term}`;
   if (voters.length === 1) return { event, at, text: say`it is the only voter`, rule: "Raft §5.2" };
   if (others.length === 0)
     return { event, at, text: say`it claims to be the leader; no message was recognized as a vote for it${inTerm}` };
   // A leader that removes itself from the cluster has no vote of its own.
-  const [own, words] = voters.includes(replica) ? [1, ", including its own"] : [0, ""];
-  const text: Phrase = say`${strong(`${listText(others)} voted for it`)}: ${others.length + own} of ${voters.length} votes${words}`;
+  const [ownVotes, suffix] = voters.includes(replica) ? [1, ", including its own"] : [0, ""];
+  const text: Phrase = say`${strong(`${listText(others)} voted for it`)}: ${others.length + ownVotes} of ${voters.length} votes${suffix}`;
   return { event, at, text, messages: rowsOf(votes), rule: "Raft §5.2" };
 }
 
 /** ": it had heard nothing from n5 for 547 ms". */
-function silenceWords(recording: Recording, transition: RoleTransition): string {
+function silenceText(recording: Recording, transition: RoleTransition): string {
   const { leader } = recording.transitions.roleStateBefore(transition.replica, transition.event);
-  const known =
+  const lastLeader =
     leader ??
     recording.transitions.last(transition.replica, transition.event, ({ before }) => before.leader !== undefined)
       ?.before.leader;
-  if (known === undefined || known === transition.replica) return "";
+  if (lastLeader === undefined || lastLeader === transition.replica) return "";
   for (let number = transition.event; number >= 1; number--) {
     const event = recording.event(number);
-    if (event.type !== "deliver" || event.to !== transition.replica || event.from !== known) continue;
-    return `: it had heard nothing from ${known} for ${durationText(transition.at - event.at)}`;
+    if (event.type !== "deliver" || event.to !== transition.replica || event.from !== lastLeader) continue;
+    return `: it had heard nothing from ${lastLeader} for ${durationText(transition.at - event.at)}`;
   }
   return "";
 }
 
-function endStep(recording: Recording, { event, at, replica }: RoleTransition): ExplanationStep {
+function downStep(recording: Recording, { event, at, replica }: RoleTransition): ExplanationStep {
   const end = recording.event(event);
   if (end.type === "crash") return { event, at, text: say`it exited unexpectedly: ${end.detail}` };
   if (end.type !== "kill") return { event, at, text: say`the run paused ${replica}` };
@@ -187,16 +187,16 @@ function whyFollower(
   }
   if (leader === undefined) return whyLeaderless(recording, { replica, event });
   const followed = recording.transitions.last(replica, event, ({ before, after }) => before.leader !== after.leader);
-  const won = recording.transitions.last(leader, event, becomesLeader);
-  if (followed === undefined || won === undefined) return undefined;
+  const victory = recording.transitions.last(leader, event, becomesLeader);
+  if (followed === undefined || victory === undefined) return undefined;
   const step = {
     event: followed.event,
     at: followed.at,
-    text: say`it heard from ${leader}, the leader of term ${won.after.term ?? "?"}`,
+    text: say`it heard from ${leader}, the leader of term ${victory.after.term ?? "?"}`,
   };
   return {
     question: say`Why does ${replica} follow ${leader}?`,
-    steps: [step, ...electionSteps(recording, won, { isWon: true })],
+    steps: [step, ...electionSteps(recording, victory, { isWon: true })],
   };
 }
 
@@ -208,15 +208,15 @@ function steppedDownText(recording: Recording, { event, before, after }: RoleTra
   return reason === undefined ? say`it stepped down` : say`it stepped down: ${reason}`;
 }
 
-function namesOf(heard: readonly Arrival[]): readonly TraceNodeId[] {
-  return heard.map(({ from }) => from).toSorted();
+function sendersOf(arrivals: readonly Arrival[]): readonly TraceNodeId[] {
+  return arrivals.map(({ from }) => from).toSorted();
 }
 
-function rowsOf(heard: readonly Arrival[]): readonly number[] {
-  return heard.map(({ row }) => row);
+function rowsOf(arrivals: readonly Arrival[]): readonly number[] {
+  return arrivals.map(({ row }) => row);
 }
 
-function lastArrival(heard: readonly Arrival[]): { readonly event: number; readonly at: number } {
-  const { event = 1, at = 0 } = heard.at(-1) ?? {};
+function lastArrival(arrivals: readonly Arrival[]): { readonly event: number; readonly at: number } {
+  const { event = 1, at = 0 } = arrivals.at(-1) ?? {};
   return { event, at };
 }

@@ -15,8 +15,8 @@ export function why(recording: Recording, question: Question): Explanation | und
 }
 
 function explain(recording: Recording, question: Question): Explanation | undefined {
-  const isThere = !("event" in question) || (question.event >= 1 && question.event <= recording.eventCount);
-  if (!isThere) return undefined;
+  const isInRange = !("event" in question) || (question.event >= 1 && question.event <= recording.eventCount);
+  if (!isInRange) return undefined;
   switch (question.kind) {
     case "role":
       return whyRole(recording, question);

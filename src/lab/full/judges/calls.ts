@@ -7,17 +7,17 @@ import type { RecordedCall, RunEvidence } from "../evidence.ts";
 import { revisionsByValue } from "./events.ts";
 
 export function appliedTwice({ calls, log }: RunEvidence): readonly string[] {
-  return [...revisionsByValue(log)].flatMap(([mark, revisions]) => {
-    const call = calls.get(mark);
+  return [...revisionsByValue(log)].flatMap(([uniqueValue, revisions]) => {
+    const call = calls.get(uniqueValue);
     return call && revisions.length > 1 ? [`${callText(call)} was applied at revisions ${revisions.join(", ")}`] : [];
   });
 }
 
 /** Writes that were applied although their error, or their failed comparison, said otherwise. */
 export function appliedThoughRefused({ calls, log }: RunEvidence): readonly string[] {
-  return [...revisionsByValue(log)].flatMap(([mark, [revision]]) => {
-    const call = calls.get(mark);
-    if (call?.outcome === undefined || (call.outcome.type === "answered" && writes(call))) return [];
+  return [...revisionsByValue(log)].flatMap(([uniqueValue, [revision]]) => {
+    const call = calls.get(uniqueValue);
+    if (call?.outcome === undefined || (call.outcome.type === "answered" && isWrite(call))) return [];
     const answer = call.outcome.type === "refused" ? `"${call.outcome.message}"` : "a failed comparison";
     return [`${callText(call)} ended with ${answer}, but was applied at revision ${revision}`];
   });
@@ -25,26 +25,26 @@ export function appliedThoughRefused({ calls, log }: RunEvidence): readonly stri
 
 export function lostWrites({ calls, log }: RunEvidence): readonly string[] {
   const revisions = revisionsByValue(log);
-  return [...calls.values()].filter(writes).flatMap((call) => {
+  return [...calls.values()].filter(isWrite).flatMap((call) => {
     if (call.outcome?.type !== "answered") return [];
-    const [applied] = revisions.get(call.mark) ?? [];
+    const [applied] = revisions.get(call.uniqueValue) ?? [];
     if (applied === undefined) return [`${callText(call)} was acknowledged, but isn't in the history`];
     const { revision = applied } = call.outcome;
     return revision === applied ? [] : [`${callText(call)} reported revision ${revision}, but committed at ${applied}`];
   });
 }
 
-export function wrongPredictions({ predictions }: RunEvidence): readonly string[] {
-  return predictions
+export function failedExpectations({ expectations }: RunEvidence): readonly string[] {
+  return expectations
     .filter(({ actual, expected }) => !isDeepStrictEqual(actual, expected))
     .map(
       ({ subject, actual, expected, at }) =>
-        `${subject} is ${inspected(actual)} at ${secondsText(at)}, should be ${inspected(expected)}`,
+        `${subject} is ${formatValue(actual)} at ${secondsText(at)}, should be ${formatValue(expected)}`,
     );
 }
 
-export function errorsWithoutCause({ strayErrors }: RunEvidence): readonly string[] {
-  return strayErrors.map(({ text, at }) => `${text}, at ${secondsText(at)}`);
+export function errorsWithoutCause({ unexplainedErrors }: RunEvidence): readonly string[] {
+  return unexplainedErrors.map(({ text, at }) => `${text}, at ${secondsText(at)}`);
 }
 
 /**
@@ -53,16 +53,20 @@ export function errorsWithoutCause({ strayErrors }: RunEvidence): readonly strin
  */
 export function notLinearizable({ calls, log }: RunEvidence): readonly string[] {
   const revisions = revisionsByValue(log);
-  const places = new Map<Operation<TransactionInput, TransactionOutput>, number | undefined>();
-  for (const { app, steps, mark, invokedAt, outcome } of calls.values()) {
-    const [applied] = revisions.get(mark) ?? [];
+  const positions = new Map<Operation<TransactionInput, TransactionOutput>, number | undefined>();
+  for (const { app, steps, uniqueValue, invokedAt, outcome } of calls.values()) {
+    const [applied] = revisions.get(uniqueValue) ?? [];
     if (steps.length === 0 || outcome?.type === "refused" || (outcome === undefined && applied === undefined)) continue;
     const revision = outcome?.revision ?? applied;
     const returned = outcome && { at: outcome.at, output: outcome.output, revision };
-    places.set({ process: app, input: { steps }, invokedAt, returned }, revision);
+    positions.set({ process: app, input: { steps }, invokedAt, returned }, revision);
   }
-  const history = [...places.keys()];
-  const result = checkHistory({ model: transactionsModel(), history, placeOf: (operation) => places.get(operation) });
+  const history = [...positions.keys()];
+  const result = checkHistory({
+    model: transactionsModel(),
+    history,
+    placeOf: (operation) => positions.get(operation),
+  });
   if (result.verdict === "linearizable") return [];
   // The store's own order is illegal, or the checker wouldn't have searched for another.
   if (result.verdict === "unknown")
@@ -71,18 +75,18 @@ export function notLinearizable({ calls, log }: RunEvidence): readonly string[] 
 }
 
 /** Names a call in a finding. */
-export function callText({ name, mark, app, user, invokedAt }: RecordedCall): string {
-  return `${name} ${mark} of ${app} (${user}, at ${secondsText(invokedAt)})`;
+export function callText({ name, uniqueValue, app, user, invokedAt }: RecordedCall): string {
+  return `${name} ${uniqueValue} of ${app} (${user}, at ${secondsText(invokedAt)})`;
 }
 
 export function secondsText(ms: number): string {
   return `${(ms / 1000).toFixed(3)} s`;
 }
 
-export function inspected(value: unknown): string {
+export function formatValue(value: unknown): string {
   return inspect(value, { breakLength: Number.POSITIVE_INFINITY, compact: true, depth: 4 });
 }
 
-function writes({ steps }: RecordedCall): boolean {
+function isWrite({ steps }: RecordedCall): boolean {
   return steps.some(({ kind }) => kind !== "read");
 }

@@ -23,12 +23,12 @@ export function eventsOutOfOrder(log: readonly SeenEvent[]): readonly string[] {
   return found.slice(0, 5);
 }
 
-/** Reports the first difference between the received `events` and the expected events, `due`. */
-export function eventsDifferFrom(due: readonly SeenEvent[], events: readonly SeenEvent[]): readonly string[] {
-  const at = Array.from({ length: Math.max(due.length, events.length) }).findIndex(
-    (_, index) => show(due[index]) !== show(events[index]),
+/** Reports the first difference between the received `events` and the expected events, `expected`. */
+export function eventsDifferFrom(expected: readonly SeenEvent[], events: readonly SeenEvent[]): readonly string[] {
+  const at = Array.from({ length: Math.max(expected.length, events.length) }).findIndex(
+    (_, index) => show(expected[index]) !== show(events[index]),
   );
-  return at === -1 ? [] : [`event ${at} should be ${show(due[at])}, is ${show(events[at])}`];
+  return at === -1 ? [] : [`event ${at} should be ${show(expected[at])}, is ${show(events[at])}`];
 }
 
 function show(event: SeenEvent | undefined): string {
@@ -54,8 +54,8 @@ export function valuesAfter(log: readonly SeenEvent[]): ReadonlyMap<string, stri
 
 /** Reports the keys whose values differ from the result of replaying the events. */
 export function valuesDifferFrom(log: readonly SeenEvent[], values: ReadonlyMap<string, string>): readonly string[] {
-  const due = valuesAfter(log);
-  return [...new Set([...due.keys(), ...values.keys()])]
-    .filter((key) => due.get(key) !== values.get(key))
-    .map((key) => `${key} is ${values.get(key) ?? "absent"}, should be ${due.get(key) ?? "absent"}`);
+  const expected = valuesAfter(log);
+  return [...new Set([...expected.keys(), ...values.keys()])]
+    .filter((key) => expected.get(key) !== values.get(key))
+    .map((key) => `${key} is ${values.get(key) ?? "absent"}, should be ${expected.get(key) ?? "absent"}`);
 }

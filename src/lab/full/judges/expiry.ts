@@ -11,8 +11,8 @@ import { secondsText } from "./calls.ts";
 interface KeyState {
   readonly value: string;
   readonly lease: bigint;
-  readonly earliestEnd: number;
-  readonly latestEnd: number;
+  readonly earliestExpiry: number;
+  readonly latestExpiry: number;
 }
 
 /** One event of a key, with its cause. */
@@ -39,7 +39,7 @@ export function wrongExpiringWrites(evidence: RunEvidence): readonly string[] {
     ({ key, after, revision }) => `no call explains that ${key} became ${after?.value} at revision ${revision}`,
   );
   const wrong = evidence.expiringWrites.flatMap((write) => {
-    const mistake = mistakeOf(write, byCause.get(write) ?? [], evidence);
+    const mistake = findWriteMistake(write, byCause.get(write) ?? [], evidence);
     return mistake === undefined ? [] : [`${writeText(write)} ${mistake}`];
   });
   return [...unexplained, ...wrong];
@@ -49,9 +49,9 @@ export function earlyExpiries(evidence: RunEvidence): readonly string[] {
   const { seenAt, clockErrorMs } = evidence;
   return changesOf(evidence).flatMap(({ key, revision, before, cause }) => {
     if (cause !== "expiry" || before === undefined) return [];
-    if (before.earliestEnd === Number.POSITIVE_INFINITY)
+    if (before.earliestExpiry === Number.POSITIVE_INFINITY)
       return [`the permanent key ${key} expired at revision ${revision}`];
-    const earlyMs = before.earliestEnd - (seenAt.get(revision) ?? Number.POSITIVE_INFINITY);
+    const earlyMs = before.earliestExpiry - (seenAt.get(revision) ?? Number.POSITIVE_INFINITY);
     return earlyMs > clockErrorMs.ahead + ROUNDING_MS
       ? [`${key} expired ${secondsText(earlyMs)} before its deadline`]
       : [];
@@ -62,20 +62,20 @@ export function lateExpiries(evidence: RunEvidence): readonly string[] {
   const changes = changesOf(evidence);
   return evidence.sightings.flatMap(({ key, modRevision, invokedAt }) => {
     const state = changes.find((change) => change.key === key && change.revision === modRevision)?.after;
-    const lateMs = invokedAt - (state?.latestEnd ?? Number.POSITIVE_INFINITY);
+    const lateMs = invokedAt - (state?.latestExpiry ?? Number.POSITIVE_INFINITY);
     if (lateMs <= OVERDUE_MS_MAX + evidence.clockErrorMs.behind) return [];
     return [`a read at ${secondsText(invokedAt)} found ${key} ${secondsText(lateMs)} after its deadline`];
   });
 }
 
-function mistakeOf(write: ExpiringWrite, changes: readonly Change[], evidence: RunEvidence): string | undefined {
+function findWriteMistake(write: ExpiringWrite, changes: readonly Change[], evidence: RunEvidence): string | undefined {
   const { outcome } = write;
-  const [{ before, after, revision } = {}, again] = changes;
-  if (again !== undefined) return `was applied at revisions ${revision} and ${again.revision}`;
+  const [{ before, after, revision } = {}, duplicate] = changes;
+  if (duplicate !== undefined) return `was applied at revisions ${revision} and ${duplicate.revision}`;
   if (after === undefined)
     return typeof outcome === "object" ? "was acknowledged, but isn't in the history" : undefined;
   if (outcome === "refused") return `was rejected, but applied at revision ${revision}`;
-  const isPermanent = after.earliestEnd === Number.POSITIVE_INFINITY;
+  const isPermanent = after.earliestExpiry === Number.POSITIVE_INFINITY;
   if (isPermanent !== (after.lease === 0n)) return `left its key ${isPermanent ? "with" : "without"} a lease`;
   if (write.keepsDeadline && before !== undefined && before.lease !== after.lease) return "replaced the key's lease";
   if (outcome === undefined) return undefined;
@@ -85,10 +85,10 @@ function mistakeOf(write: ExpiringWrite, changes: readonly Change[], evidence: R
   if (expiresAt === undefined || (isPermanent && expiresAt === Number.POSITIVE_INFINITY)) return undefined;
   // The member measures the remaining TTL before sending the response, and never reports a negative TTL.
   const { ahead, behind } = evidence.clockErrorMs;
-  const latest = Math.max(after.latestEnd + behind + outcome.at - write.invokedAt, outcome.at);
-  const fits = after.earliestEnd - ahead - ROUNDING_MS <= expiresAt && expiresAt <= latest + ROUNDING_MS;
+  const latest = Math.max(after.latestExpiry + behind + outcome.at - write.invokedAt, outcome.at);
+  const fits = after.earliestExpiry - ahead - ROUNDING_MS <= expiresAt && expiresAt <= latest + ROUNDING_MS;
   if (fits && expiresAt !== Number.POSITIVE_INFINITY) return undefined;
-  return `reported the deadline ${secondsText(expiresAt)} instead of about ${secondsText(after.earliestEnd)}`;
+  return `reported the deadline ${secondsText(expiresAt)} instead of about ${secondsText(after.earliestExpiry)}`;
 }
 
 function changesOf({ log, expiringWrites, seenAt }: RunEvidence): readonly Change[] {
@@ -106,20 +106,20 @@ function changesOf({ log, expiringWrites, seenAt }: RunEvidence): readonly Chang
     const delta = Number(value) - Number(before?.value ?? 0);
     const cause = writes.find((write) => write.delta === delta) ?? writes.find((write) => write.value === value);
     const kept = cause?.keepsDeadline === true ? before : undefined;
-    const after = { ...(kept ?? windowOf(cause, seenAt.get(revision))), value, lease };
+    const after = { ...(kept ?? expiryWindow(cause, seenAt.get(revision))), value, lease };
     states.set(key, after);
     return [{ key, revision, before, after, cause }];
   });
 }
 
-function windowOf(
+function expiryWindow(
   write: ExpiringWrite | undefined,
   seenAt = Number.POSITIVE_INFINITY,
 ): Omit<KeyState, "value" | "lease"> {
   const { ttlSeconds = Number.POSITIVE_INFINITY, invokedAt = 0, outcome } = write ?? {};
   const ttlMs = 1000 * Math.ceil(ttlSeconds);
   const appliedBy = typeof outcome === "object" ? Math.min(outcome.at, seenAt) : seenAt;
-  return { earliestEnd: invokedAt + ttlMs, latestEnd: appliedBy + ttlMs };
+  return { earliestExpiry: invokedAt + ttlMs, latestExpiry: appliedBy + ttlMs };
 }
 
 function writeText({ method, key, value, delta, ttlSeconds, invokedAt }: ExpiringWrite): string {

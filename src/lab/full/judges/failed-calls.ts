@@ -19,7 +19,7 @@ export function misreportedFailures({ failures }: RunEvidence): readonly string[
 export function lateFailures({ failures }: RunEvidence): readonly string[] {
   return failures.flatMap((call) => {
     const tookMs = call.at - call.invokedAt;
-    const allowedMs = call.timeoutMs * (call.signsIn ? STEPS_WITH_SIGN_IN : 1);
+    const allowedMs = call.timeoutMs * (call.hasCredentials ? STEPS_WITH_SIGN_IN : 1);
     if (tookMs <= allowedMs + LATE_MS_MAX) return [];
     return [`${failureText(call)}, after ${secondsText(tookMs)}; its timeout is ${secondsText(call.timeoutMs)}`];
   });
@@ -36,7 +36,7 @@ function findMistake(call: FailedCall): string | undefined {
   if (kind === "write" && outcome === "not applied" && isIndeterminate)
     return "reported as indeterminate, although it was rejected";
   // The error may come from authentication, in which case the write was never sent.
-  if (kind === "read" || call.signsIn) return undefined;
+  if (kind === "read" || call.hasCredentials) return undefined;
   return outcome === "unknown" && !isIndeterminate
     ? "reported as not applied, although its outcome is unknown"
     : undefined;

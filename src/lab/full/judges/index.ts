@@ -8,22 +8,22 @@ import {
   appliedThoughRefused,
   appliedTwice,
   errorsWithoutCause,
+  failedExpectations,
   lostWrites,
   notLinearizable,
-  wrongPredictions,
 } from "./calls.ts";
 import { earlyExpiries, lateExpiries, wrongExpiringWrites } from "./expiry.ts";
 import { lateFailures, misreportedFailures } from "./failed-calls.ts";
 import { fencesOutOfOrder } from "./fences.ts";
-import { earlyDeletions, isQueued, writesWithoutLock } from "./leases.ts";
+import { earlyDeletions, isContenderKey, writesWithoutLock } from "./leases.ts";
 import { deniedDespitePermission, servedWithoutPermission } from "./permissions.ts";
 import { wrongReadings } from "./readings.ts";
-import { lostUpdates, sumsThatNeverExisted, wrongJobRuns } from "./recipes.ts";
+import { inconsistentSums, lostUpdates, wrongJobRuns } from "./recipes.ts";
 import { registersNotLinearizable } from "./registers.ts";
 import { brokenHistory, falseCompactions, wrongEvents } from "./watches.ts";
 
 /** The checkers run in this order. The history is checked first, because the other checkers rely on it. */
-const JUDGES = {
+const CHECKERS = {
   "the history has every revision once": brokenHistory,
   "no answer without permission": servedWithoutPermission,
   "no permitted call is denied": deniedDespitePermission,
@@ -39,9 +39,9 @@ const JUDGES = {
   "a write with a TTL does what it reports": wrongExpiringWrites,
   "a key lasts until its deadline": earlyExpiries,
   "a key ends at its deadline": lateExpiries,
-  "overlapping reads see one revision": sumsThatNeverExisted,
+  "overlapping reads see one revision": inconsistentSums,
   "a job runs once unless it is interrupted": wrongJobRuns,
-  "a caller finds the state that it made": wrongPredictions,
+  "a caller finds the state that it made": failedExpectations,
   "every error has a cause": errorsWithoutCause,
   "every event arrives once and in order": wrongEvents,
   "only a compaction ends a watch": falseCompactions,
@@ -50,18 +50,18 @@ const JUDGES = {
   "a lease lasts until it is reported lost": ({ leasedKeys, log, seenAt }) => earlyDeletions(leasedKeys, log, seenAt),
 } satisfies Partial<Record<FullRule, (evidence: RunEvidence) => readonly string[]>>;
 
-export type ClientRule = keyof typeof JUDGES;
+export type ClientRule = keyof typeof CHECKERS;
 
-export const CLIENT_RULES = Object.keys(JUDGES) as readonly ClientRule[];
+export const CLIENT_RULES = Object.keys(CHECKERS) as readonly ClientRule[];
 
 const FINDINGS_SHOWN = 5;
 
 /** Returns the first rule that the evidence violates, or undefined if all rules hold. */
-export function judgeEvidence(
+export function checkEvidence(
   evidence: RunEvidence,
 ): { readonly rule: ClientRule; readonly detail: string } | undefined {
   for (const rule of CLIENT_RULES) {
-    const findings = JUDGES[rule](evidence);
+    const findings = CHECKERS[rule](evidence);
     if (findings.length === 0) continue;
     const more = findings.length > FINDINGS_SHOWN ? [`and ${findings.length - FINDINGS_SHOWN} more`] : [];
     return { rule, detail: [...findings.slice(0, FINDINGS_SHOWN), ...more].join("\n") };
@@ -72,7 +72,7 @@ export function judgeEvidence(
 function unfencedWrites({ log }: RunEvidence): readonly string[] {
   const queuePrefix = `${LOCK_NAME}/`;
   const withoutData = log.filter(
-    (event) => event.type === "delete" || event.key === FENCED_KEY || isQueued(event, queuePrefix),
+    (event) => event.type === "delete" || event.key === FENCED_KEY || isContenderKey(event, queuePrefix),
   );
   return writesWithoutLock(withoutData, { queuePrefix, guardedKey: FENCED_KEY });
 }

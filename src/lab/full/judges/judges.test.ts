@@ -10,7 +10,7 @@ import {
   RunEvidence,
 } from "../evidence.ts";
 import type { SeenEvent } from "./events.ts";
-import { CLIENT_RULES, type ClientRule, judgeEvidence } from "./index.ts";
+import { CLIENT_RULES, type ClientRule, checkEvidence } from "./index.ts";
 
 const put = (revision: number, key: string, value: string): SeenEvent => ({ revision, type: "put", key, value });
 const write = (value: string): TransactionStep => ({ kind: "write", key: "ann/x", value });
@@ -20,7 +20,7 @@ const answered = (at: number, revision: number, ...output: string[]) =>
   ({ type: "answered", at, revision, output }) as const;
 const AREA = { key: "ann/", prefix: true };
 const NEWEST_CONTENDER = { key: "leased/", prefix: true, sortBy: "create", order: "descend", limit: 1 } as const;
-const JOB = { key: "job", mode: "rerun", runs: 2, isUndisturbed: false, owesRecord: false } as const;
+const JOB = { key: "job", mode: "rerun", runs: 2, isUndisturbed: false, mustBeRecorded: false } as const;
 const DENIED = {
   type: "refused",
   at: 90,
@@ -31,7 +31,7 @@ const DENIED = {
 const LOST_PUT = {
   path: "/etcdserverpb.KV/Put",
   kind: "write",
-  signsIn: false,
+  hasCredentials: false,
   timeoutMs: 1000,
   invokedAt: 0,
   at: 1000,
@@ -41,19 +41,19 @@ const LOST_PUT = {
 } as const;
 const LEASE_CALL = { register: "lease", name: "call" };
 
-/** Adds or replaces a call. By default, the user ann puts the value `mark`, with an unknown outcome. */
-function call(evidence: RunEvidence, mark: string, fields: Partial<RecordedCall>): void {
-  const access = { area: "ann/", type: "write" } as const;
+/** Adds or replaces a call. By default, the user ann puts the value `uniqueValue`, with an unknown outcome. */
+function call(evidence: RunEvidence, uniqueValue: string, fields: Partial<RecordedCall>): void {
+  const access = { keyPrefix: "ann/", type: "write" } as const;
   const usual = {
     app: "app1",
     user: "ann",
     name: "put",
     access,
     invokedAt: 0,
-    steps: [write(mark)],
+    steps: [write(uniqueValue)],
     outcome: undefined,
   } as const;
-  evidence.calls.set(mark, { ...usual, mark, ...fields });
+  evidence.calls.set(uniqueValue, { ...usual, uniqueValue, ...fields });
 }
 
 /** Ann writes v1. Bob writes v2 with her role, and gets no response. Then app1 holds the lock, and after it app2. */
@@ -61,11 +61,11 @@ function soundEvidence(): RunEvidence {
   const evidence = new RunEvidence();
   evidence.authRevision = 1;
   evidence.compactedAtMost = 3;
-  evidence.failures.push(LOST_PUT, { ...LOST_PUT, signsIn: true, isIndeterminate: false, at: 2000 });
+  evidence.failures.push(LOST_PUT, { ...LOST_PUT, hasCredentials: true, isIndeterminate: false, at: 2000 });
   evidence.registerCalls.push(
-    { ...LEASE_CALL, leaves: true, invokedAt: 0 },
+    { ...LEASE_CALL, newValue: true, invokedAt: 0 },
     { ...LEASE_CALL, found: false, invokedAt: 10, at: 20 },
-    { ...LEASE_CALL, found: true, leaves: false, invokedAt: 30, at: 40 },
+    { ...LEASE_CALL, found: true, newValue: false, invokedAt: 30, at: 40 },
   );
   evidence.log.push(
     FIRST,
@@ -81,7 +81,7 @@ function soundEvidence(): RunEvidence {
   call(evidence, "v2", { user: "bob", invokedAt: 20 });
   call(evidence, "v3", { invokedAt: 40, steps: [READ], outcome: answered(50, 3, "v2") });
   call(evidence, "v4", { user: "bob", invokedAt: 80, outcome: DENIED });
-  evidence.loans.push({ from: 25, until: 30 });
+  evidence.temporaryGrants.push({ from: 25, until: 30 });
   evidence.readings.push({ reader: "app1", query: AREA, revision: 2, kvs: [{ key: "ann/x", value: "v1" }] });
   evidence.readings.push({
     reader: "app1",
@@ -91,10 +91,10 @@ function soundEvidence(): RunEvidence {
     count: 3,
     more: true,
   });
-  evidence.predictions.push({ subject: "a list", actual: [1], expected: [1], at: 0 });
+  evidence.expectations.push({ subject: "a list", actual: [1], expected: [1], at: 0 });
   watch(evidence, [[FIRST], [SECOND]]);
   watch(evidence, [], { compactRevision: 3 });
-  watch(evidence, [[SECOND]], { startRevision: undefined, readyAt: 15, borrowed: new Map([["v2", 60]]) });
+  watch(evidence, [[SECOND]], { startRevision: undefined, readyAt: 15, arrivalTimes: new Map([["v2", 60]]) });
   watch(evidence, [], { query: { ...AREA, without: "puts" }, progress: 7 });
   evidence.fences.push(
     { series: "lock", app: "app1", fence: 4, at: 400 },
@@ -164,8 +164,8 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
   "no answer without permission": [
     [/v2 of app1 \(bob/, (evidence) => call(evidence, "v2", { user: "bob", invokedAt: 31 })],
     [/v1 of app1 \(bob/, (evidence) => call(evidence, "v1", { user: "bob", outcome: answered(10, 2) })],
-    [/received v1 without/, (evidence) => watch(evidence, [[FIRST]], { borrowed: new Map([["v1", 20]]) })],
-    [/to write bob\//, (evidence) => call(evidence, "v1", { access: { area: "bob/", type: "write" } })],
+    [/received v1 without/, (evidence) => watch(evidence, [[FIRST]], { arrivalTimes: new Map([["v1", 20]]) })],
+    [/to write bob\//, (evidence) => call(evidence, "v1", { access: { keyPrefix: "bob/", type: "write" } })],
     [
       /m4 served a get for bob/,
       ({ unauthorizedCalls }) => unauthorizedCalls.push({ caller: "bob", action: "a get", member: "m4", at: 1 }),
@@ -226,16 +226,18 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
   "a job runs once unless it is interrupted": [
     [/ran 2 times/, ({ jobs }) => jobs.push({ ...JOB, mode: "skip" })],
     [/ran 2 times/, ({ jobs }) => jobs.push({ ...JOB, isUndisturbed: true })],
-    [/isn't recorded/, ({ jobs }) => jobs.push({ ...JOB, owesRecord: true })],
+    [/isn't recorded/, ({ jobs }) => jobs.push({ ...JOB, mustBeRecorded: true })],
     [/never ran/, ({ jobs }) => jobs.push({ ...JOB, key: "fenced", runs: 0, isUndisturbed: true })],
   ],
   "a caller finds the state that it made": [
     [
       /a list is \[ 1 \] .* should be \[ 2 \]/,
-      ({ predictions }) => predictions.push({ subject: "a list", actual: [1], expected: [2], at: 0 }),
+      ({ expectations: predictions }) => predictions.push({ subject: "a list", actual: [1], expected: [2], at: 0 }),
     ],
   ],
-  "every error has a cause": [[/Put failed/, ({ strayErrors }) => strayErrors.push({ text: "Put failed", at: 0 })]],
+  "every error has a cause": [
+    [/Put failed/, ({ unexplainedErrors: strayErrors }) => strayErrors.push({ text: "Put failed", at: 0 })],
+  ],
   "calls are linearizable": [
     [
       /read "ann\/x" -> "v1"/,
@@ -284,7 +286,7 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
 };
 
 test("the client checkers accept valid evidence", () => {
-  assert.equal(judgeEvidence(soundEvidence()), undefined);
+  assert.equal(checkEvidence(soundEvidence()), undefined);
 });
 
 test("the TTL checkers accept expiry within the deadline window, or within the allowed clock error", () => {
@@ -296,7 +298,7 @@ test("the TTL checkers accept expiry within the deadline window, or within the a
     const evidence = soundEvidence();
     expire(expiry)(evidence);
     Object.assign(evidence.clockErrorMs, clockErrorMs);
-    assert.equal(judgeEvidence(evidence), undefined);
+    assert.equal(checkEvidence(evidence), undefined);
   }
 });
 
@@ -305,7 +307,7 @@ for (const rule of CLIENT_RULES) {
     for (const [detail, plant] of MISTAKES[rule]) {
       const evidence = soundEvidence();
       plant(evidence);
-      const found = judgeEvidence(evidence);
+      const found = checkEvidence(evidence);
       assert.equal(found?.rule, rule, found?.detail ?? String(detail));
       assert.match(found.detail, detail);
     }

@@ -28,7 +28,7 @@ export function earlyDeletions(
 }
 
 /** Whether a key is a contender that the client has put into the queue with this prefix. */
-export function isQueued(
+export function isContenderKey(
   { key, lease = 0n }: { readonly key: string; readonly lease?: bigint },
   queuePrefix: string,
 ): boolean {

@@ -12,30 +12,31 @@ import { revisionsByValue } from "./events.ts";
 export function servedWithoutPermission({
   authRevision,
   calls,
-  loans,
+  temporaryGrants,
   log,
   unauthorizedCalls,
   watches,
 }: RunEvidence): readonly string[] {
   if (authRevision === undefined) return [];
   const revisions = revisionsByValue(log);
-  const wasLent = (start: number, end: number) => loans.some(({ from, until }) => start <= until && from <= end);
-  const forbidden = [...calls.values()].filter(({ user, access, mark, invokedAt, outcome }) => {
-    if (outcome?.type !== "answered" && !revisions.has(mark)) return false;
+  const wasGranted = (start: number, end: number) =>
+    temporaryGrants.some(({ from, until }) => start <= until && from <= end);
+  const forbidden = [...calls.values()].filter(({ user, access, uniqueValue, invokedAt, outcome }) => {
+    if (outcome?.type !== "answered" && !revisions.has(uniqueValue)) return false;
     const when = whenPermitted(user, access);
     if (when !== "on loan") return when === "never";
-    return !wasLent(invokedAt, outcome?.at ?? Number.POSITIVE_INFINITY);
+    return !wasGranted(invokedAt, outcome?.at ?? Number.POSITIVE_INFINITY);
   });
-  const overheard = watches.flatMap(({ app, borrowed = [] }) =>
-    [...borrowed]
-      .filter(([mark, at]) => !wasLent(calls.get(mark)?.invokedAt ?? 0, at))
-      .map(([mark]) => `a watcher of ${app} received ${mark} without permission`),
+  const leakedEvents = watches.flatMap(({ app, arrivalTimes = [] }) =>
+    [...arrivalTimes]
+      .filter(([uniqueValue, at]) => !wasGranted(calls.get(uniqueValue)?.invokedAt ?? 0, at))
+      .map(([uniqueValue]) => `a watcher of ${app} received ${uniqueValue} without permission`),
   );
   return [
     ...forbidden.map(
-      (call) => `${callText(call)} was served without permission to ${call.access.type} ${call.access.area}`,
+      (call) => `${callText(call)} was served without permission to ${call.access.type} ${call.access.keyPrefix}`,
     ),
-    ...overheard,
+    ...leakedEvents,
     ...unauthorizedCalls.map(
       ({ caller, action, member, at }) => `${member} served ${action} for ${caller} at ${secondsText(at)}`,
     ),
@@ -46,5 +47,5 @@ export function deniedDespitePermission({ authRevision, calls }: RunEvidence): r
   return [...calls.values()]
     .filter(({ outcome }) => outcome?.type === "refused" && outcome.code === "permission-denied")
     .filter(({ user, access }) => authRevision === undefined || whenPermitted(user, access) === "always")
-    .map((call) => `${callText(call)} was denied, although it may ${call.access.type} ${call.access.area}`);
+    .map((call) => `${callText(call)} was denied, although it may ${call.access.type} ${call.access.keyPrefix}`);
 }

@@ -2,8 +2,8 @@
 // them.
 import { isDeepStrictEqual } from "node:util";
 import type { RangeQuery, RangeReading, RunEvidence, SeenKey } from "../evidence.ts";
-import { inspected } from "./calls.ts";
-import { isQueued } from "./leases.ts";
+import { formatValue } from "./calls.ts";
+import { isContenderKey } from "./leases.ts";
 
 /** The state of each key after each of its changes, sorted by key. The state is undefined after a deletion. */
 type KeyHistories = readonly (readonly [key: string, changes: readonly KeyChange[]])[];
@@ -24,8 +24,8 @@ const SORT_FIELDS = {
 export function wrongReadings(evidence: RunEvidence): readonly string[] {
   const histories = historiesOf(evidence.log);
   return evidence.readings.flatMap((reading) => {
-    const fault = faultOf(reading, histories, evidence.revision);
-    return fault === undefined ? [] : [`${reading.reader} read ${inspected(reading.query)} ${fault}`];
+    const mismatch = findMismatch(reading, histories, evidence.revision);
+    return mismatch === undefined ? [] : [`${reading.reader} read ${formatValue(reading.query)} ${mismatch}`];
   });
 }
 
@@ -35,15 +35,16 @@ export function isSelected(candidate: string, { key, prefix, rangeEnd }: RangeQu
   return prefix === true ? candidate.startsWith(key) : candidate === key;
 }
 
-function faultOf(reading: RangeReading, histories: KeyHistories, newest: number): string | undefined {
+function findMismatch(reading: RangeReading, histories: KeyHistories, newest: number): string | undefined {
   const { revision, notBefore = 0, notAfter = newest, query } = reading;
   const selected = histories.filter(([key]) => isSelected(key, query));
-  const counts = (kv: SeenKey): boolean => reading.isOfQueue !== true || isQueued(kv, query.key);
-  const differenceAt = (at: number) => differenceFrom(answerTo(query, keysAt(selected, at).filter(counts)), reading);
+  const isRelevant = (kv: SeenKey): boolean => reading.onlyContenders !== true || isContenderKey(kv, query.key);
+  const differenceAt = (at: number) =>
+    differenceFrom(expectedAnswer(query, keysAt(selected, at).filter(isRelevant)), reading);
   if (revision === undefined) {
     for (let at = notBefore; at <= notAfter; at++) if (differenceAt(at) === undefined) return undefined;
     const end = reading.notAfter === undefined ? "on" : `to ${notAfter}`;
-    return `as ${inspected(reading.kvs)}, which no revision from ${notBefore} ${end} has`;
+    return `as ${formatValue(reading.kvs)}, which no revision from ${notBefore} ${end} has`;
   }
   if (revision < notBefore) return `at revision ${revision}, after revision ${notBefore} was known`;
   if (revision > newest) return `at revision ${revision}, but the history ends at ${newest}`;
@@ -69,7 +70,7 @@ function keysAt(histories: KeyHistories, at: number): readonly SeenKey[] {
 
 type RangeAnswer = Required<Pick<RangeReading, "count" | "more">> & { readonly kvs: readonly SeenKey[] };
 
-function answerTo(query: RangeQuery, keys: readonly SeenKey[]): RangeAnswer {
+function expectedAnswer(query: RangeQuery, keys: readonly SeenKey[]): RangeAnswer {
   const { sortBy = "key", order, limit = Number.POSITIVE_INFINITY, keysOnly, countOnly } = query;
   if (countOnly === true) return { kvs: [], count: keys.length, more: false };
   const field = SORT_FIELDS[sortBy];
@@ -82,16 +83,16 @@ function answerTo(query: RangeQuery, keys: readonly SeenKey[]): RangeAnswer {
 }
 
 function differenceFrom(
-  due: RangeAnswer,
-  { kvs, count = due.count, more = due.more }: RangeReading,
+  correct: RangeAnswer,
+  { kvs, count = correct.count, more = correct.more }: RangeReading,
 ): string | undefined {
-  for (let at = 0; at < Math.max(kvs.length, due.kvs.length); at++) {
-    const [seen, expected] = [kvs[at], due.kvs[at]];
+  for (let at = 0; at < Math.max(kvs.length, correct.kvs.length); at++) {
+    const [seen, expected] = [kvs[at], correct.kvs[at]];
     if (seen === undefined || expected === undefined || !isDeepStrictEqual({ ...expected, ...seen }, expected))
-      return `key ${at} is ${inspected(seen)}, should be ${inspected(expected)}`;
+      return `key ${at} is ${formatValue(seen)}, should be ${formatValue(expected)}`;
   }
-  if (count !== due.count) return `the count is ${count}, should be ${due.count}`;
-  return more === due.more ? undefined : `"more" is ${more}`;
+  if (count !== correct.count) return `the count is ${count}, should be ${correct.count}`;
+  return more === correct.more ? undefined : `"more" is ${more}`;
 }
 
 function isWithin(revision: number, min = 0, max = Number.POSITIVE_INFINITY): boolean {

@@ -22,7 +22,7 @@ export function lostUpdates({ log }: RunEvidence): readonly string[] {
   return found;
 }
 
-export function sumsThatNeverExisted({ audits }: RunEvidence): readonly string[] {
+export function inconsistentSums({ audits }: RunEvidence): readonly string[] {
   return audits
     .filter(({ balances }) => sumOf(balances) !== 0)
     .map(
@@ -42,7 +42,9 @@ export function wrongJobRuns({ jobs, log }: RunEvidence): readonly string[] {
     const isUndisturbed = calls.every((call) => call.isUndisturbed);
     if (runs > 1 && (isUndisturbed || calls[0]?.mode === "skip")) return [`the job ${key} ran ${runs} times`];
     if (stored.has(key)) return runs === 0 && isUndisturbed ? [`the job ${key} is recorded, but never ran`] : [];
-    return calls.some(({ owesRecord }) => owesRecord) ? [`the job ${key} has finished, but isn't recorded`] : [];
+    return calls.some(({ mustBeRecorded }) => mustBeRecorded)
+      ? [`the job ${key} has finished, but isn't recorded`]
+      : [];
   });
 }
 

@@ -18,10 +18,10 @@ export function registersNotLinearizable({ registerCalls }: RunEvidence): readon
   });
 }
 
-function toSteps({ register: key, found, leaves }: RegisterCall): readonly TransactionStep[] {
+function toSteps({ register: key, found, newValue }: RegisterCall): readonly TransactionStep[] {
   const steps: TransactionStep[] = [];
   if (found !== undefined) steps.push({ kind: "read", key });
-  if (leaves !== undefined) steps.push({ kind: "write", key, value: toValue(leaves) });
+  if (newValue !== undefined) steps.push({ kind: "write", key, value: toValue(newValue) });
   return steps;
 }
 

@@ -1,7 +1,7 @@
 // Checks watches. The history recorded by the witness (a watcher on all keys) must have no gaps, and every other
 // watcher must have received the matching events of that history.
 import type { RunEvidence } from "../evidence.ts";
-import { inspected } from "./calls.ts";
+import { formatValue } from "./calls.ts";
 import { eventsDifferFrom, eventsOutOfOrder } from "./events.ts";
 import { isSelected } from "./readings.ts";
 
@@ -23,7 +23,7 @@ export function wrongEvents(evidence: RunEvidence): readonly string[] {
       watch.startRevision ??
       Math.min(events[0]?.revision ?? Number.POSITIVE_INFINITY, firstWriteAfter(evidence, watch.readyAt));
     const reached = events.reduce((newest, { revision }) => Math.max(newest, revision), progress);
-    const due = evidence.log.filter(
+    const expected = evidence.log.filter(
       ({ type, key, revision }) =>
         isSelected(key, query) && query.without !== `${type}s` && start <= revision && revision <= reached,
     );
@@ -32,8 +32,8 @@ export function wrongEvents(evidence: RunEvidence): readonly string[] {
         ? [`revision ${first.revision} was split across responses`]
         : [],
     );
-    const name = `${app}, watching ${inspected(query)} from revision ${start}`;
-    return [...eventsDifferFrom(due, events), ...splits].map((line) => `${name}: ${line}`);
+    const name = `${app}, watching ${formatValue(query)} from revision ${start}`;
+    return [...eventsDifferFrom(expected, events), ...splits].map((line) => `${name}: ${line}`);
   });
 }
 

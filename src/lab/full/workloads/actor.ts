@@ -3,7 +3,7 @@ import type { Prng } from "../../../base/index.ts";
 import type { Client } from "../../../client/index.ts";
 import type { AppPlan } from "../plan.ts";
 import type { RunStage } from "../stage.ts";
-import type { Area } from "../users.ts";
+import type { KeyPrefix } from "../users.ts";
 
 export interface Actor {
   readonly stage: RunStage;
@@ -19,7 +19,7 @@ export async function repeat(actor: Actor, step: (actor: Actor) => Promise<unkno
   const isOver = (): boolean => actor.stage.phase === "end";
   while (!isOver()) {
     await step(actor);
-    if (!isOver()) await rest(actor);
+    if (!isOver()) await sleepBetweenSteps(actor);
   }
 }
 
@@ -27,13 +27,13 @@ export async function repeat(actor: Actor, step: (actor: Actor) => Promise<unkno
  * Sleeps between steps. Most pauses are long, which keeps a run cheap, but some are very short so that calls overlap.
  * Pauses are shorter during recovery, which has to wait for every loop.
  */
-export function rest({ stage, random }: Actor): Promise<void> {
+export function sleepBetweenSteps({ stage, random }: Actor): Promise<void> {
   const longMs = stage.phase === "faults" ? 900 : 500;
   return stage.run.sleep(random.integer({ from: 1, to: random.chance(0.4) ? 5 : longMs }));
 }
 
 /** Starts a random number of calls at once. */
-export function overlapping<T>(
+export function runConcurrently<T>(
   { random }: Actor,
   count: { readonly from: number; readonly to: number },
   call: () => Promise<T>,
@@ -47,6 +47,6 @@ export async function stagger({ stage, random }: Actor): Promise<void> {
 }
 
 /** Returns the key prefix that the app's user may always read and write. */
-export function homeArea({ app: { user } }: Actor): Area {
+export function userPrefix({ app: { user } }: Actor): KeyPrefix {
   return user === "bob" ? "bob/" : "ann/";
 }

@@ -22,7 +22,7 @@ export async function raiseAlarm(stage: RunStage): Promise<void> {
       "no space",
     );
   } else {
-    await stage.unlessFailed(activateAndProbe(stage, client, run.cluster.member(member).id));
+    await stage.tryCall(activateAndProbe(stage, client, run.cluster.member(member).id));
   }
   await run.sleep(random.integer({ from: 0, to: random.pick([500, 3000]) }));
   keepDisarming(stage).catch((error) => run.fail(error));
@@ -34,7 +34,7 @@ async function activateAndProbe(stage: RunStage, client: Client, memberID: bigin
   const refusal = isCorrupt ? "corrupt cluster" : "no space";
   await client.connection.unary(Maintenance.method.alarm, { action: ACTIVATE, memberID, alarm });
   const raised = (await listAlarms(client)).map((each) => [each.memberID, each.alarm]);
-  stage.predict("the raised alarms", raised, [[memberID, alarm]]);
+  stage.expectEqual("the raised alarms", raised, [[memberID, alarm]]);
   await Promise.all([
     stage.expectRejection("a put under an alarm", client.put(KEY, "refused"), refusal),
     stage.expectRejection(
@@ -48,7 +48,7 @@ async function activateAndProbe(stage: RunStage, client: Client, memberID: bigin
   const refusals = await Promise.all(
     [client.get(KEY), client.delete(KEY)].map((call) => stage.isRefused(call, refusal)),
   );
-  stage.predict("whether a get and a deletion are rejected during an alarm", refusals, [isCorrupt, isCorrupt]);
+  stage.expectEqual("whether a get and a deletion are rejected during an alarm", refusals, [isCorrupt, isCorrupt]);
 }
 
 /** Never resolves, because an activation of unknown outcome may be applied at any later time. */
@@ -62,7 +62,7 @@ async function keepDisarming(stage: RunStage): Promise<void> {
     }
   };
   for (;;) {
-    if (isAlarmRaised(stage)) await stage.unlessFailed(disarm());
+    if (isAlarmRaised(stage)) await stage.tryCall(disarm());
     await run.sleep(POLL_MS);
   }
 }

@@ -18,7 +18,7 @@ export interface RangeReader {
   readonly client: Client;
 }
 
-type Question = Omit<RangeReading, "kvs">;
+type ReadContext = Omit<RangeReading, "kvs">;
 
 /** Performs a get and records its response. */
 export async function recordedGet(
@@ -26,7 +26,8 @@ export async function recordedGet(
   query: RangeQuery,
   options: Pick<GetOptions, "revision" | "serializable"> & Cancellable = {},
 ): Promise<GetResult> {
-  const notBefore = options.serializable === true || options.revision !== undefined ? 0 : stage.evidence.known;
+  const notBefore =
+    options.serializable === true || options.revision !== undefined ? 0 : stage.evidence.latestKnownRevision;
   const { key, ...selection } = query;
   const result = await client.get(key, { ...selection, ...options });
   noteRange(stage, { reader: name, query, revision: options.revision ?? result.header.revision, notBefore }, result);
@@ -39,19 +40,19 @@ export async function recordedGetKey(
   query: RangeQuery,
   options: Cancellable = {},
 ): Promise<KeyValue | undefined> {
-  const notBefore = stage.evidence.known;
+  const notBefore = stage.evidence.latestKnownRevision;
   const { key, ...selection } = query;
   const kv = await client.getKey(key, { ...selection, ...options });
   noteKeys(stage, { reader: name, query: { ...query, limit: 1 }, revision: undefined, notBefore }, [kv]);
   return kv;
 }
 
-export function noteRange(stage: RunStage, question: Question, { kvs, count, more }: GetResult): void {
-  noteKeys(stage, { ...question, count, more }, kvs);
+export function noteRange(stage: RunStage, context: ReadContext, { kvs, count, more }: GetResult): void {
+  noteKeys(stage, { ...context, count, more }, kvs);
 }
 
 /** Records the keys that a query returned. An undefined item stands for a key that does not exist. */
-export function noteKeys({ evidence }: RunStage, question: Question, found: readonly (KeyValue | undefined)[]): void {
+export function noteKeys({ evidence }: RunStage, context: ReadContext, found: readonly (KeyValue | undefined)[]): void {
   const kvs = found
     .filter((kv) => kv !== undefined)
     .map(({ keyText, text, createRevision, modRevision, version, lease }) => ({
@@ -62,7 +63,7 @@ export function noteKeys({ evidence }: RunStage, question: Question, found: read
       version,
       lease,
     }));
-  evidence.readings.push({ ...question, kvs });
+  evidence.readings.push({ ...context, kvs });
 }
 
 /** Iterates over a raw gRPC stream. Like the client's methods, it throws RpcError on failure. */

@@ -13,7 +13,7 @@ import { listOnce } from "./listings.ts";
 import { mixCallsOnce } from "./mixed-calls.ts";
 import { overlapOnce } from "./overlaps.ts";
 import { queueOnce } from "./queue-services.ts";
-import { tourRecipeOnce } from "./recipe-tours.ts";
+import { testRecipeOnce } from "./recipe-tours.ts";
 import { shareStreamOnce } from "./watch-streams.ts";
 import { watchOnce } from "./watches.ts";
 
@@ -25,50 +25,51 @@ interface Activity {
    * The name under which the recovery check tracks the activity, or undefined if it is not tracked. All contenders of a
    * lock share one name, so it suffices that any of them acquires the lock.
    */
-  readonly servedAs: (name: string, plan: RunPlan) => string | undefined;
+  readonly recoveryCheckName: (name: string, plan: RunPlan) => string | undefined;
 }
 
 const ACTIVITIES: Readonly<Record<SideActivity | "calls", Activity>> = {
-  calls: { step: callOnce, writes: true, servedAs: (name) => name },
-  watch: { step: watchOnce, writes: false, servedAs: (name) => name },
-  stream: { step: shareStreamOnce, writes: false, servedAs: () => undefined },
-  queue: { step: queueOnce, writes: true, servedAs: () => undefined },
-  eviction: { step: evictOnce, writes: true, servedAs: () => undefined },
-  batch: { step: batchOnce, writes: true, servedAs: () => undefined },
-  overlap: { step: overlapOnce, writes: true, servedAs: () => undefined },
-  "mixed calls": { step: mixCallsOnce, writes: true, servedAs: () => undefined },
-  job: { step: jobOnce, writes: true, servedAs: () => undefined },
-  list: { step: listOnce, writes: true, servedAs: () => undefined },
-  expiry: { step: writeExpiringOnce, writes: true, servedAs: () => undefined },
-  recipes: { step: tourRecipeOnce, writes: true, servedAs: () => undefined },
-  lease: { step: leaseOnce, writes: true, servedAs: (name) => name },
-  lock: { step: lockOnce, writes: true, servedAs: () => LOCK_NAME },
-  campaign: { step: campaignOnce, writes: true, servedAs: () => ELECTION_NAME },
+  calls: { step: callOnce, writes: true, recoveryCheckName: (name) => name },
+  watch: { step: watchOnce, writes: false, recoveryCheckName: (name) => name },
+  stream: { step: shareStreamOnce, writes: false, recoveryCheckName: () => undefined },
+  queue: { step: queueOnce, writes: true, recoveryCheckName: () => undefined },
+  eviction: { step: evictOnce, writes: true, recoveryCheckName: () => undefined },
+  batch: { step: batchOnce, writes: true, recoveryCheckName: () => undefined },
+  overlap: { step: overlapOnce, writes: true, recoveryCheckName: () => undefined },
+  "mixed calls": { step: mixCallsOnce, writes: true, recoveryCheckName: () => undefined },
+  job: { step: jobOnce, writes: true, recoveryCheckName: () => undefined },
+  list: { step: listOnce, writes: true, recoveryCheckName: () => undefined },
+  expiry: { step: writeExpiringOnce, writes: true, recoveryCheckName: () => undefined },
+  recipes: { step: testRecipeOnce, writes: true, recoveryCheckName: () => undefined },
+  lease: { step: leaseOnce, writes: true, recoveryCheckName: (name) => name },
+  lock: { step: lockOnce, writes: true, recoveryCheckName: () => LOCK_NAME },
+  campaign: { step: campaignOnce, writes: true, recoveryCheckName: () => ELECTION_NAME },
   observe: {
     step: observeOnce,
     writes: false,
-    servedAs: (name, { apps }) => (apps.some(({ activities }) => activities.includes("campaign")) ? name : undefined),
+    recoveryCheckName: (name, { apps }) =>
+      apps.some(({ activities }) => activities.includes("campaign")) ? name : undefined,
   },
 };
 
 export function startApp(stage: RunStage, app: AppPlan): void {
   const kinds = [...Array.from({ length: app.callers }, () => "calls" as const), ...app.activities];
-  let lives = 0;
+  let startCount = 0;
   stage.run.app(app.name, () => {
-    const life = stage.run.random(`${app.name}/life ${++lives}`);
-    const members = life.shuffle([...stage.initialMembers, ...stage.joiners]);
+    const random = stage.run.random(`${app.name}/life ${++startCount}`);
+    const members = random.shuffle([...stage.initialMembers, ...stage.joiners]);
     const client = stage.connect(app.user, { members, requestTimeoutMs: app.requestTimeoutMs, ...app.dialing });
     client.connection.pageSizes = app.pageSizes;
     const limiter = client.connection.limiters.calls;
     const { callsInFlightMax } = stage.plan;
     if (callsInFlightMax !== undefined) limiter.inFlightMax = { ...limiter.inFlightMax, calls: callsInFlightMax };
-    const loops = kinds.map((kind, at) => {
-      const { step, writes, servedAs } = ACTIVITIES[kind];
+    const loops = kinds.map((kind, index) => {
+      const { step, writes, recoveryCheckName } = ACTIVITIES[kind];
       const name = `${app.name} ${kind}`;
-      const actor = { stage, app, name, client, random: stage.run.random(`${app.name}/life ${lives}/${at}`) };
-      const service = servedAs(name, stage.plan);
-      if (service !== undefined) stage.expectService(service);
-      return writes ? stage.awaited(`${name} ${at + 1}`, () => repeat(actor, step)) : repeat(actor, step);
+      const actor = { stage, app, name, client, random: stage.run.random(`${app.name}/life ${startCount}/${index}`) };
+      const checkName = recoveryCheckName(name, stage.plan);
+      if (checkName !== undefined) stage.expectRecovery(checkName);
+      return writes ? stage.runToCompletion(`${name} ${index + 1}`, () => repeat(actor, step)) : repeat(actor, step);
     });
     return Promise.all(loops);
   });

@@ -7,7 +7,7 @@ import { PRIVATE_PREFIX } from "../users.ts";
 import { largeValue, reducedValue } from "../values.ts";
 import type { Actor } from "./actor.ts";
 import { noteKeys, recordedGet } from "./answers.ts";
-import { follow } from "./watches.ts";
+import { runWatcher } from "./watches.ts";
 
 const LARGE = { keys: 6, bytes: { from: 170_000, to: 220_000 } };
 /** Each value spans at most two HTTP/2 frames. */
@@ -24,20 +24,20 @@ export async function batchOnce(actor: Actor): Promise<void> {
   if (isLarge) counts["batches with large values"]++;
   const prefix = `${PRIVATE_PREFIX}${app.name}/${run.nowMs.toFixed(3)}/`;
   const end = new AbortController();
-  follow(actor, {
+  runWatcher(actor, {
     query: { key: prefix, prefix: true },
-    startRevision: evidence.known + 1,
+    startRevision: evidence.latestKnownRevision + 1,
     prevKv: true,
     signal: end.signal,
     isDone: (events) => events.at(-1)?.type === "delete",
   }).catch((error) => run.fail(error));
-  await stage.unlessFailed(putReadAndDelete(actor, prefix, isLarge ? LARGE : SMALL));
+  await stage.tryCall(putReadAndDelete(actor, prefix, isLarge ? LARGE : SMALL));
   void run.sleep(LINGER_MS).then(() => end.abort());
-  if (isLarge) await putTooMuch(actor, `${prefix}refused`);
+  if (isLarge) await putOversizedValue(actor, `${prefix}refused`);
 }
 
 /** Sends an oversized put. If it far exceeds the limit, the member rejects it while the client is still sending. */
-function putTooMuch({ stage, client, random }: Actor, key: string): Promise<void> {
+function putOversizedValue({ stage, client, random }: Actor, key: string): Promise<void> {
   const isFarBeyond = random.chance(0.3);
   const put = client.put(key, new Uint8Array(SMALL_REQUEST_BYTES_MAX * (isFarBeyond ? 3 : 1)));
   return stage.expectRejection("a put beyond the limit", put, isFarBeyond ? "message too large" : "request too large");
@@ -49,7 +49,7 @@ async function putReadAndDelete(actor: Actor, prefix: string, { keys, bytes }: t
   const query = { key: prefix, prefix: true };
   await Promise.all(names.map((key) => client.put(key, largeValue(key, random.integer(bytes)))));
   const { header, kvs } = await recordedGet(actor, query);
-  stage.predict(
+  stage.expectEqual(
     `the batch ${prefix}`,
     kvs.map(({ text, version }) => [reducedValue(text), version]),
     names.map((key) => [key, 1]),
@@ -61,10 +61,10 @@ async function putReadAndDelete(actor: Actor, prefix: string, { keys, bytes }: t
     keysOnly: true,
   };
   const refusals = stage.plan.compacts ? (["revision compacted"] as const) : [];
-  await stage.unlessFailed(recordedGet(actor, page, { revision: header.revision }), ...refusals);
+  await stage.tryCall(recordedGet(actor, page, { revision: header.revision }), ...refusals);
   const deletion = await client.delete(prefix, { prefix: true, prevKv: true });
   const { revision } = deletion.header;
-  stage.predict(`the number of keys deleted under ${prefix}`, deletion.deleted, keys);
+  stage.expectEqual(`the number of keys deleted under ${prefix}`, deletion.deleted, keys);
   noteKeys(stage, { reader, query, revision: revision - 1 }, deletion.prevKvs);
   noteKeys(stage, { reader, query, revision }, []);
   stage.counts["batches deleted"]++;

@@ -1,20 +1,20 @@
 // Generates random transaction conditions, each with an independent predicate that gives the expected result.
 import { type Comparison, compare, type KeyValue } from "../../../client/index.ts";
-import { type Area, keysOfArea } from "../users.ts";
+import { type KeyPrefix, keysWithPrefix } from "../users.ts";
 import type { Actor } from "./actor.ts";
 
-export interface DrawnComparison {
+export interface RandomComparison {
   readonly comparison: Comparison;
   /** Evaluates the comparison against the keys under the prefix. */
   readonly holds: (kvs: readonly KeyValue[]) => boolean;
 }
 
 /** The operand comes from the key's last known change, so that both results are common. */
-export function drawComparison({ stage, random }: Actor, area: Area): DrawnComparison {
-  const changed = random.pick(keysOfArea(area));
-  const { revision = 0, value = "" } = stage.evidence.log.findLast((event) => event.key === changed) ?? {};
+export function randomComparison({ stage, random }: Actor, keyPrefix: KeyPrefix): RandomComparison {
+  const sampleKey = random.pick(keysWithPrefix(keyPrefix));
+  const { revision = 0, value = "" } = stage.evidence.log.findLast((event) => event.key === sampleKey) ?? {};
   const prefix = random.chance(0.3);
-  const key = prefix ? area : changed;
+  const key = prefix ? keyPrefix : sampleKey;
   const relation = random.pick(["=", "!=", "<", ">"] as const);
   const target = random.pick(["value", "version", "createRevision", "modRevision"] as const);
   const select = (kvs: readonly KeyValue[]) => kvs.filter(({ keyText }) => keyText.startsWith(key));

@@ -14,7 +14,7 @@ interface Attempt {
   readonly name: string;
   readonly access: RegisterAccess;
   /** The value that the call writes, or undefined for a read. */
-  readonly leaves?: boolean;
+  readonly newValue?: boolean;
 }
 
 export async function contendFor(stage: RunStage, register: RegisterName): Promise<void> {
@@ -33,15 +33,15 @@ export async function contendFor(stage: RunStage, register: RegisterName): Promi
     const [name, access] = random.pick(Object.entries(reads));
     return record(caller, { register, name, access });
   };
-  const changeAndRead = async (leaves: boolean): Promise<void> => {
-    const change = leaves ? { name: "set", access: set } : { name: "clear", access: clear };
-    await record(random.pick(callers), { register, leaves, ...change });
+  const changeAndRead = async (newValue: boolean): Promise<void> => {
+    const change = newValue ? { name: "set", access: set } : { name: "clear", access: clear };
+    await record(random.pick(callers), { register, newValue, ...change });
     await Promise.all(random.shuffle(callers).slice(0, 2).map(read));
   };
   // A round doesn't wait for the previous round, whose calls may be stuck at a member without a majority.
   const rounds: Promise<void>[] = [];
-  for (let leaves = true; stage.phase === "faults"; leaves = !leaves) {
-    rounds.push(changeAndRead(leaves));
+  for (let newValue = true; stage.phase === "faults"; newValue = !newValue) {
+    rounds.push(changeAndRead(newValue));
     if (random.chance(0.3)) rounds.push(changeAndRead(random.chance(0.5)), read(random.pick(callers)));
     await run.sleep((2 * random.float() * plan.faultsMs) / ROUNDS);
   }
@@ -56,18 +56,18 @@ export async function contendFor(stage: RunStage, register: RegisterName): Promi
  * Makes a call and records it. A rejected change is not recorded, so if it was applied anyway, later reads fail the
  * check.
  */
-async function record(caller: RegisterCaller, { register, name, access, leaves }: Attempt): Promise<void> {
+async function record(caller: RegisterCaller, { register, name, access, newValue }: Attempt): Promise<void> {
   const { stage } = caller;
   const { run, evidence, counts, plan } = stage;
-  const call = { register, name, leaves, invokedAt: run.nowMs };
+  const call = { register, name, newValue, invokedAt: run.nowMs };
   try {
     const found = await access(caller);
-    if (found !== undefined || leaves !== undefined) evidence.registerCalls.push({ ...call, found, at: run.nowMs });
+    if (found !== undefined || newValue !== undefined) evidence.registerCalls.push({ ...call, found, at: run.nowMs });
     counts["contended calls of other services"]++;
   } catch (error) {
-    if (error instanceof IndeterminateError && leaves !== undefined) evidence.registerCalls.push(call);
+    if (error instanceof IndeterminateError && newValue !== undefined) evidence.registerCalls.push(call);
     // A renewal that times out cancels its stream.
-    if (error instanceof RpcError && error.code === "cancelled" && !plan.isCalm) return;
+    if (error instanceof RpcError && error.code === "cancelled" && !plan.isFaultFree) return;
     stage.noteError(error, ...(REGISTERS[register].refusals ?? []), ...stage.expectedStreamErrors);
   }
 }

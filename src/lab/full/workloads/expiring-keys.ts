@@ -5,14 +5,14 @@
 import { IndeterminateError, RpcError } from "../../../client/index.ts";
 import type { ExpiringAnswer, ExpiringWrite } from "../evidence.ts";
 import { DELETION_SUFFIX, LEASED_PREFIX } from "../users.ts";
-import { type Actor, overlapping, stagger } from "./actor.ts";
+import { type Actor, runConcurrently, stagger } from "./actor.ts";
 import { recordedGetKey } from "./answers.ts";
 
-/** None may exceed DRAWN_TTL_SECONDS_MAX, which limits how long the final phase waits for keys to expire. */
+/** None may exceed RANDOM_TTL_SECONDS_MAX, which limits how long the final phase waits for keys to expire. */
 const TTL_SECONDS = [0.4, 1, 1, 1.2, 2, 2, 3];
 const READ_EVERY_MS = 300;
 /** The maximum time for which an app polls a key while waiting for it to expire. */
-const READING_MS_MAX = 4000;
+const POLLING_MS_MAX = 4000;
 
 interface Arguments {
   readonly key: string;
@@ -27,22 +27,31 @@ interface Call extends Pick<ExpiringWrite, "value" | "delta" | "keepsDeadline"> 
 }
 
 const METHODS = { put, update, increment, transaction };
-const DRAWN = ["put", "put", "update", "update", "increment", "increment", "increment", "transaction"] as const;
+const WEIGHTED_METHODS = [
+  "put",
+  "put",
+  "update",
+  "update",
+  "increment",
+  "increment",
+  "increment",
+  "transaction",
+] as const;
 
 /** Returns a random TTL in seconds. Members round it up to a whole number. */
-export function drawKeyTtl({ random }: Actor): number {
+export function randomKeyTtl({ random }: Actor): number {
   return random.pick(TTL_SECONDS);
 }
 
 export async function writeExpiringOnce(actor: Actor): Promise<void> {
   const { stage, app, random } = actor;
   // One key is a prefix of the next. The last key is rarely written, so it survives until its deadline.
-  const own = `${LEASED_PREFIX}ttl/${app.name}`;
-  const keys = [`${LEASED_PREFIX}ttl/shared`, own, `${own}+`, `${own}/${Math.floor(stage.run.nowMs / 700)}`];
+  const appKey = `${LEASED_PREFIX}ttl/${app.name}`;
+  const keys = [`${LEASED_PREFIX}ttl/shared`, appKey, `${appKey}+`, `${appKey}/${Math.floor(stage.run.nowMs / 700)}`];
   if (stage.phase !== "faults") return;
   const key = random.pick(keys);
-  if (random.chance(0.1)) return await stage.unlessFailed(remove(actor, key));
-  await overlapping(actor, { from: 1, to: 3 }, async () => {
+  if (random.chance(0.1)) return await stage.tryCall(remove(actor, key));
+  await runConcurrently(actor, { from: 1, to: 3 }, async () => {
     await stagger(actor);
     await write(actor, key);
   });
@@ -52,8 +61,8 @@ export async function writeExpiringOnce(actor: Actor): Promise<void> {
 async function write(actor: Actor, key: string): Promise<void> {
   const { stage, random } = actor;
   const { run, evidence, counts } = stage;
-  const method = random.pick(DRAWN);
-  const ttlSeconds = random.chance(0.75) ? drawKeyTtl(actor) : undefined;
+  const method = random.pick(WEIGHTED_METHODS);
+  const ttlSeconds = random.chance(0.75) ? randomKeyTtl(actor) : undefined;
   const { send, ...effect } = METHODS[method](actor, { key, ttlSeconds, number: evidence.expiringWrites.length + 1 });
   const recorded: ExpiringWrite = { method, key, ttlSeconds, ...effect, invokedAt: run.nowMs, outcome: undefined };
   evidence.expiringWrites.push(recorded);
@@ -71,7 +80,7 @@ function put({ stage, client, random }: Actor, { key, ttlSeconds, number }: Argu
   const send = async () => {
     const { prevKv } = await client.put(key, value, { ttlSeconds, prevKv: random.chance(0.4) });
     // The put detached the key from its previous lease, so revoking that lease must not delete the key.
-    if (prevKv?.lease) await stage.unlessFailed(client.revokeLease(prevKv.lease), "lease not found");
+    if (prevKv?.lease) await stage.tryCall(client.revokeLease(prevKv.lease), "lease not found");
     return {};
   };
   return { value, keepsDeadline: false, send };
@@ -121,10 +130,10 @@ function remove({ client }: Actor, key: string): Promise<void> {
 async function readUntilGone(actor: Actor, key: string): Promise<void> {
   const { stage } = actor;
   const { run, evidence, plan } = stage;
-  if (!plan.isCalm && !plan.hasOnlyRestarts) return;
-  for (const endsAt = run.nowMs + READING_MS_MAX; run.nowMs < endsAt; await run.sleep(READ_EVERY_MS)) {
+  if (!plan.isFaultFree && !plan.hasOnlyRestarts) return;
+  for (const endsAt = run.nowMs + POLLING_MS_MAX; run.nowMs < endsAt; await run.sleep(READ_EVERY_MS)) {
     const invokedAt = run.nowMs;
-    const found = await stage.unlessFailed(recordedGetKey(actor, { key }).then((kv) => ({ kv })));
+    const found = await stage.tryCall(recordedGetKey(actor, { key }).then((kv) => ({ kv })));
     if (found === undefined) continue;
     if (!found.kv?.lease) return;
     evidence.sightings.push({ key, modRevision: found.kv.modRevision, invokedAt });

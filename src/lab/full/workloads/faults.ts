@@ -15,12 +15,12 @@ import { type Prng, unreachable } from "../../../base/index.ts";
 import { FAULT_KINDS, type RunFaultKind } from "../../engine/index.ts";
 import { ROUND_MS } from "../plan.ts";
 import type { RunStage } from "../stage.ts";
-import type { ClientLink, LeavingRequest } from "../traffic.ts";
+import type { ClientLink, OutgoingRequest } from "../traffic.ts";
 import { ELECTION_NAME, LOCK_NAME } from "../users.ts";
 import { skewClocks } from "./clocks.ts";
 import { transferLeadership } from "./operator.ts";
 import { sendBursts } from "./request-bursts.ts";
-import { watchAt } from "./stranded.ts";
+import { watchWhileLeaderless } from "./stranded.ts";
 
 /** A period of fault injection. All its faults end by `endsAt`. */
 interface Round {
@@ -46,7 +46,7 @@ const CONNECTION_FAULTS = [
 /** The approximate latency of a write. */
 const PENDING_MS = 8;
 /** A targeted fault waits this long for a request, and is then injected anyway. */
-const AIM_MS_MAX = 500;
+const REQUEST_WAIT_MS_MAX = 500;
 /** The cluster time that a member persists for its next start may lag by this much. */
 const RESTART_LAG_MS = 500;
 
@@ -54,7 +54,7 @@ const RESTART_LAG_MS = 500;
 export async function inflictFaults(stage: RunStage): Promise<void> {
   const { run, plan } = stage;
   if (plan.hasClockJumps) skewClocks(stage);
-  if (plan.isCalm) return run.sleep(plan.faultsMs);
+  if (plan.isFaultFree) return run.sleep(plan.faultsMs);
   const random = run.random("faults");
   if (plan.hasOnlyRestarts)
     return restartMembers({ stage, random, endsAt: run.nowMs + plan.faultsMs, stopped: new Set() });
@@ -66,19 +66,24 @@ export async function inflictFaults(stage: RunStage): Promise<void> {
     const round = { stage, random, endsAt: run.nowMs + roundMs, stopped: new Set<string>() };
     const faults = [disturbConnections(round)];
     if (random.chance(0.7)) faults.push(run.chaos(roundMs, [...FAULT_KINDS, "partition"]));
-    if (random.chance(0.5)) faults.push(hit(round, ["pause", "pause", "isolate"], () => lastHolder(stage)));
-    if (plan.hasVolleys) faults.push(strandRequests(round));
-    else if (random.chance(0.5)) faults.push(hit(round, MEMBER_FAULTS, () => run.leader));
-    for (let left = random.integer({ from: 0, to: 3 }); left > 0; left--) faults.push(hitPendingRequest(round));
+    if (random.chance(0.5))
+      faults.push(injectTargetedFault(round, ["pause", "pause", "isolate"], () => lastHolder(stage)));
+    if (plan.hasRequestBursts) faults.push(cutOffDuringBurst(round));
+    else if (random.chance(0.5)) faults.push(injectTargetedFault(round, MEMBER_FAULTS, () => run.leader));
+    for (let left = random.integer({ from: 0, to: 3 }); left > 0; left--) faults.push(injectDuringRequest(round));
     await Promise.all(faults);
   }
 }
 
-async function hit(round: Round, kinds: readonly RunFaultKind[], findTarget: () => string | undefined): Promise<void> {
+async function injectTargetedFault(
+  round: Round,
+  kinds: readonly RunFaultKind[],
+  findTarget: () => string | undefined,
+): Promise<void> {
   const { stage, random } = round;
-  await stage.run.sleep(drawMs(round, remainingMs(round) / 2));
+  await stage.run.sleep(randomDurationMs(round, remainingMs(round) / 2));
   const target = findTarget();
-  const ms = random.chance(0.5) ? remainingMs(round) : drawMs(round);
+  const ms = random.chance(0.5) ? remainingMs(round) : randomDurationMs(round);
   if (target !== undefined) stage.run.inflict({ kind: random.pick(kinds), target, ms });
 }
 
@@ -87,10 +92,10 @@ function lastHolder({ evidence }: RunStage): string | undefined {
 }
 
 /** Injects a fault into the member that is serving a request, or into the leader, at a random stage of the request. */
-async function hitPendingRequest(round: Round): Promise<void> {
+async function injectDuringRequest(round: Round): Promise<void> {
   const { stage, random } = round;
   const { run } = stage;
-  await run.sleep(drawMs(round, remainingMs(round) - 2 * AIM_MS_MAX));
+  await run.sleep(randomDurationMs(round, remainingMs(round) - 2 * REQUEST_WAIT_MS_MAX));
   const request = await nextRequest(stage);
   await run.sleep(random.float() * PENDING_MS);
   const target = (random.chance(0.5) ? request?.member : run.leader) ?? random.pick(run.members);
@@ -98,13 +103,13 @@ async function hitPendingRequest(round: Round): Promise<void> {
   if (request !== undefined) stage.counts["faults aimed at a pending request"]++;
   const kind = random.pick([...MEMBER_FAULTS, "crash", "stop", "stop"] as const);
   if (kind === "stop") await restartCleanly(round, target);
-  else run.inflict({ kind, target, ms: drawMs(round, random.pick([200, 2500])) });
+  else run.inflict({ kind, target, ms: randomDurationMs(round, random.pick([200, 2500])) });
 }
 
-async function nextRequest({ run, traffic }: RunStage): Promise<LeavingRequest | undefined> {
-  const { promise, resolve } = Promise.withResolvers<LeavingRequest>();
+async function nextRequest({ run, traffic }: RunStage): Promise<OutgoingRequest | undefined> {
+  const { promise, resolve } = Promise.withResolvers<OutgoingRequest>();
   traffic.listeners.add(resolve);
-  const request = await Promise.race([promise, run.sleep(AIM_MS_MAX).then(() => undefined)]);
+  const request = await Promise.race([promise, run.sleep(REQUEST_WAIT_MS_MAX).then(() => undefined)]);
   traffic.listeners.delete(resolve);
   return request;
 }
@@ -113,30 +118,32 @@ async function nextRequest({ run, traffic }: RunStage): Promise<LeavingRequest |
  * Cuts a member off from its quorum during a burst of requests, while more requests arrive. The requests are then ended
  * by a new term, a snapshot, a shutdown or, in a long round, the member's timeout.
  */
-async function strandRequests(round: Round): Promise<void> {
+async function cutOffDuringBurst(round: Round): Promise<void> {
   const { stage, random } = round;
   const { run } = stage;
-  await run.sleep(drawMs(round, AIM_MS_MAX));
+  await run.sleep(randomDurationMs(round, REQUEST_WAIT_MS_MAX));
   const member = random.pick([...run.members, run.leader ?? random.pick(run.members)]);
-  stage.start(`the watcher at ${member} until ${round.endsAt}`, () => watchAt(stage, member));
-  const begun = Promise.withResolvers<void>();
-  stage.start(`the request bursts at ${member} until ${round.endsAt}`, () => sendBursts(stage, member, begun.resolve));
-  await Promise.race([begun.promise, run.sleep(AIM_MS_MAX)]);
+  stage.start(`the watcher at ${member} until ${round.endsAt}`, () => watchWhileLeaderless(stage, member));
+  const burstStarted = Promise.withResolvers<void>();
+  stage.start(`the request bursts at ${member} until ${round.endsAt}`, () =>
+    sendBursts(stage, member, burstStarted.resolve),
+  );
+  await Promise.race([burstStarted.promise, run.sleep(REQUEST_WAIT_MS_MAX)]);
   await run.sleep((0.5 + random.float()) * PENDING_MS);
-  const ms = remainingMs(round) - drawMs(round, remainingMs(round) / 3);
-  const way = random.pick(["partition", "partition", "partition", "pause", "others", "stop", "transfer"] as const);
+  const ms = remainingMs(round) - randomDurationMs(round, remainingMs(round) / 3);
+  const fault = random.pick(["partition", "partition", "partition", "pause", "others", "stop", "transfer"] as const);
   stage.counts["faults aimed at a pending request"]++;
-  if (way === "stop") return restartCleanly(round, member);
-  if (way === "transfer")
+  if (fault === "stop") return restartCleanly(round, member);
+  if (fault === "transfer")
     return stage.start(`the transfer until ${round.endsAt}`, () => transferLeadership(stage, random));
-  if (way === "others") {
+  if (fault === "others") {
     const kind = random.pick(["pause", "crash"] as const);
     for (const target of run.members.filter((name) => name !== member)) run.inflict({ kind, target, ms });
   } else {
-    run.inflict({ kind: way, target: member, ms });
+    run.inflict({ kind: fault, target: member, ms });
   }
   if (random.chance(0.75)) return;
-  await run.sleep(drawMs(round, ms / 3));
+  await run.sleep(randomDurationMs(round, ms / 3));
   await restartCleanly(round, member);
 }
 
@@ -144,7 +151,7 @@ async function strandRequests(round: Round): Promise<void> {
 async function restartMembers(round: Round): Promise<void> {
   const { stage, random } = round;
   const { run } = stage;
-  await run.sleep(1000 + drawMs(round, remainingMs(round) / 3));
+  await run.sleep(1000 + randomDurationMs(round, remainingMs(round) / 3));
   const hitsAll = random.chance(0.7);
   if (hitsAll) stage.counts["restarts of all members"]++;
   const targets = run.members.filter((name) => hitsAll || name === run.leader || random.chance(0.3));
@@ -152,7 +159,7 @@ async function restartMembers(round: Round): Promise<void> {
   await Promise.all(
     targets.map(async (target) => {
       if (random.chance(0.3)) await restartCleanly(round, target);
-      else run.inflict({ kind: "crash", target, ms: drawMs(round) });
+      else run.inflict({ kind: "crash", target, ms: randomDurationMs(round) });
     }),
   );
   await run.sleep(remainingMs(round));
@@ -164,7 +171,7 @@ async function restartCleanly(round: Round, name: string): Promise<void> {
   stopped.add(name);
   const member = stage.run.cluster.member(name);
   await member.stop();
-  await stage.run.sleep(drawMs(round, 1500));
+  await stage.run.sleep(randomDurationMs(round, 1500));
   member.start();
   stopped.delete(name);
   stage.counts["clean restarts"]++;
@@ -174,7 +181,7 @@ async function restartCleanly(round: Round, name: string): Promise<void> {
 async function disturbConnections(round: Round): Promise<void> {
   const { stage, random } = round;
   const links = new Set<ClientLink>();
-  const listener = ({ link }: LeavingRequest): void => {
+  const listener = ({ link }: OutgoingRequest): void => {
     if (!random.chance(stage.plan.connectionFaultChance)) return;
     links.add(link);
     disturb(round, link);
@@ -193,7 +200,7 @@ function disturb(round: Round, link: ClientLink): void {
       return link.reset();
     case "refused":
       link.refuseStreams();
-      return void stage.run.sleep(drawMs(round, random.pick([30, 3000]))).then(() => link.reset());
+      return void stage.run.sleep(randomDurationMs(round, random.pick([30, 3000]))).then(() => link.reset());
     case "pending":
       return void stage.run.sleep(random.float() * PENDING_MS).then(() => link.reset());
     case "answered":
@@ -202,7 +209,7 @@ function disturb(round: Round, link: ClientLink): void {
       return link.resetAfter(random.integer({ from: 1, to: 20 }));
     case "stalled":
       stage.counts["connections stalled"]++;
-      return void stage.run.sleep(drawMs(round, random.pick([300, 3000]))).then(link.stall());
+      return void stage.run.sleep(randomDurationMs(round, random.pick([300, 3000]))).then(link.stall());
     default:
       return unreachable(moment);
   }
@@ -213,6 +220,6 @@ function remainingMs({ stage, endsAt }: Round): number {
 }
 
 /** A duration that ends within the round. */
-function drawMs(round: Round, msMax = Number.POSITIVE_INFINITY): number {
+function randomDurationMs(round: Round, msMax = Number.POSITIVE_INFINITY): number {
   return Math.floor(round.random.float() * Math.min(msMax, remainingMs(round)));
 }

@@ -7,13 +7,13 @@ import { type Client, compare, op } from "../../../client/index.ts";
 import { LONG_TTL_SECONDS, type RunStage } from "../stage.ts";
 import { PRIVATE_PREFIX } from "../users.ts";
 
-interface Written {
+interface WrittenKey {
   readonly key: string;
   readonly lease: bigint;
 }
 
 /** Returns whether the write is visible through the reader's member. */
-type FreshRead = (reader: Client, written: Written) => Promise<boolean>;
+type FreshRead = (reader: Client, written: WrittenKey) => Promise<boolean>;
 
 const READS: Readonly<Record<string, FreshRead>> = {
   "a get": async (reader, { key }) => (await reader.getKey(key)) !== undefined,
@@ -49,15 +49,19 @@ export async function raceReadsWithWrites(stage: RunStage): Promise<void> {
     const { id: lease } = await writer.grantLease(LONG_TTL_SECONDS);
     await writer.put(key, "fresh", { lease });
     const check = async (reader: Client, name: string, read: FreshRead): Promise<void> => {
-      stage.predict(`whether ${name} shows the acknowledged put of ${key}`, await read(reader, { key, lease }), true);
+      stage.expectEqual(
+        `whether ${name} shows the acknowledged put of ${key}`,
+        await read(reader, { key, lease }),
+        true,
+      );
       stage.counts["reads that raced a write"]++;
     };
     const readers = clients.length === 1 ? clients : clients.filter((client) => client !== writer);
     const checks = readers.flatMap((reader) => Object.entries(READS).map(([name, read]) => check(reader, name, read)));
-    await Promise.all(checks.map((checking) => stage.unlessFailed(checking)));
+    await Promise.all(checks.map((checking) => stage.tryCall(checking)));
   };
   for (let round = 1; stage.phase === "faults"; round++) {
-    await stage.unlessFailed(race(`${PRIVATE_PREFIX}fresh/${round}`));
+    await stage.tryCall(race(`${PRIVATE_PREFIX}fresh/${round}`));
     await stage.run.sleep(random.integer({ from: 0, to: PAUSE_MS_MAX }));
   }
   for (const client of clients) client.close();

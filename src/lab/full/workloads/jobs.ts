@@ -1,8 +1,8 @@
 // The workload for `once`: callers race to run the job of the current period, and some are shut down at a random time.
 import type { JobCall } from "../evidence.ts";
 import { SHARED_PREFIX } from "../users.ts";
-import { type Actor, overlapping, stagger } from "./actor.ts";
-import { DRAWN_TTL_SECONDS_MAX } from "./leases.ts";
+import { type Actor, runConcurrently, stagger } from "./actor.ts";
+import { RANDOM_TTL_SECONDS_MAX } from "./leases.ts";
 
 const PERIOD_MS = 700;
 /** Both are longer than any run. */
@@ -17,19 +17,19 @@ export async function jobOnce(actor: Actor): Promise<void> {
   if (stage.phase !== "faults") return;
   const mode = random.pick(["skip", "rerun"] as const);
   const key = `${SHARED_PREFIX}job/${mode}/${Math.floor(stage.run.nowMs / PERIOD_MS)}`;
-  await overlapping(actor, { from: 1, to: 2 }, () => callJob(actor, key, mode));
+  await runConcurrently(actor, { from: 1, to: 2 }, () => callJob(actor, key, mode));
 }
 
 async function callJob(actor: Actor, key: string, mode: JobCall["mode"]): Promise<void> {
   const { stage, app, random } = actor;
   const { run, plan, counts } = stage;
-  const call: JobCall = { key, mode, runs: 0, isUndisturbed: false, owesRecord: false };
+  const call: JobCall = { key, mode, runs: 0, isUndisturbed: false, mustBeRecorded: false };
   stage.evidence.jobs.push(call);
-  await using closing = random.chance(0.15) ? stage.connect(app.user) : undefined;
-  const client = closing ?? actor.client;
+  await using temporaryClient = random.chance(0.15) ? stage.connect(app.user) : undefined;
+  const client = temporaryClient ?? actor.client;
   const cancel = new AbortController();
   const { signal } = cancel;
-  const shutDown = (): void => (closing === undefined ? cancel.abort() : closing.close());
+  const shutDown = (): void => (temporaryClient === undefined ? cancel.abort() : temporaryClient.close());
   const when = random.pick(["never", "in the job", "at any time"] as const);
   if (when === "at any time") void run.sleep(random.integer({ from: 0, to: SHUTDOWN_MS_MAX })).then(shutDown);
   let finishedAt = Number.NEGATIVE_INFINITY;
@@ -43,18 +43,18 @@ async function callJob(actor: Actor, key: string, mode: JobCall["mode"]): Promis
   const options = {
     ifInterrupted: mode,
     keepSeconds: random.pick(KEEP_SECONDS),
-    ttlSeconds: DRAWN_TTL_SECONDS_MAX,
+    ttlSeconds: RANDOM_TTL_SECONDS_MAX,
     // Without a signal, a claim is a single write.
-    signal: closing !== undefined && mode === "skip" ? undefined : signal,
+    signal: temporaryClient !== undefined && mode === "skip" ? undefined : signal,
   };
   try {
-    call.owesRecord = (await client.once(key, job, options)).ran;
+    call.mustBeRecorded = (await client.once(key, job, options)).ran;
   } catch (error) {
     // A cancelled call must still record the finished job, unless the request timed out or was rejected.
     const wasRefused = stage.evidence.failures.some(({ at, code }) => at >= finishedAt && FINAL_CODES.includes(code));
-    if (error === signal.reason) call.owesRecord = run.nowMs - finishedAt < app.requestTimeoutMs && !wasRefused;
-    else if (closing === undefined) stage.noteError(error);
+    if (error === signal.reason) call.mustBeRecorded = run.nowMs - finishedAt < app.requestTimeoutMs && !wasRefused;
+    else if (temporaryClient === undefined) stage.noteError(error);
     else stage.noteError(error, "cancelled");
   }
-  call.isUndisturbed = plan.isCalm && closing === undefined;
+  call.isUndisturbed = plan.isFaultFree && temporaryClient === undefined;
 }

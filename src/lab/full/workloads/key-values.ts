@@ -3,28 +3,28 @@ import { type Client, compare, IndeterminateError, op, RpcError, type Transactio
 import type { TransactionOutput, TransactionStep } from "../../checker/index.ts";
 import type { RecordedCall } from "../evidence.ts";
 import type { ExpectedError } from "../stage.ts";
-import { AREAS, type Area, keysOfArea, LEASED_PREFIX, whenPermitted } from "../users.ts";
-import { type Actor, homeArea } from "./actor.ts";
+import { KEY_PREFIXES, type KeyPrefix, keysWithPrefix, LEASED_PREFIX, whenPermitted } from "../users.ts";
+import { type Actor, userPrefix } from "./actor.ts";
 import { noteKeys, noteRange, recordedGet, recordedGetKey } from "./answers.ts";
-import { drawComparison } from "./comparisons.ts";
-import { drawKeyTtl } from "./expiring-keys.ts";
+import { randomComparison } from "./comparisons.ts";
+import { randomKeyTtl } from "./expiring-keys.ts";
 import { INVALID_REQUESTS } from "./invalid-requests.ts";
 
 /** The arguments of a call. */
 interface Request {
   readonly actor: Actor;
   readonly client: Client;
-  readonly area: Area;
+  readonly keyPrefix: KeyPrefix;
   /** Two different keys under the prefix. */
   readonly key: string;
   readonly other: string;
-  readonly mark: string;
+  readonly uniqueValue: string;
   readonly signal: AbortSignal | undefined;
   /**
    * Records the call's reads and writes for the linearizability check. Call it before sending a write, because the
    * write may be applied without ever returning.
    */
-  readonly does: (...steps: readonly TransactionStep[]) => void;
+  readonly setSteps: (...steps: readonly TransactionStep[]) => void;
   /** The errors that are expected for this request even without faults. A method may add to the list. */
   readonly expected: ExpectedError[];
 }
@@ -47,7 +47,7 @@ interface Method {
 const METHODS: Readonly<Record<string, Method>> = {
   get: { type: "read", send: get },
   "serializable get": { type: "read", usesOwnPrefix: true, send: getSerializable },
-  "get of the past": { type: "read", usesOwnPrefix: true, send: getPast },
+  "get of the past": { type: "read", usesOwnPrefix: true, send: getAtOldRevision },
   "get with options": { type: "read", send: getWithOptions },
   "reading transaction": { type: "read", send: readInTransaction },
   put: { type: "write", send: put },
@@ -60,13 +60,15 @@ const METHODS: Readonly<Record<string, Method>> = {
   transaction: { type: "write", send: transaction },
 };
 /** Gets are chosen three times as often as other methods, because they detect stale responses. */
-const DRAWN = Object.entries(METHODS).flatMap((entry) => (entry[0] === "get" ? [entry, entry, entry] : [entry]));
+const WEIGHTED_METHODS = Object.entries(METHODS).flatMap((entry) =>
+  entry[0] === "get" ? [entry, entry, entry] : [entry],
+);
 
 /** Makes one call of a random method. */
 export function callOnce(actor: Actor): Promise<void> {
   // The recovery phase waits until each app has completed a write.
   if (actor.stage.phase !== "faults" && actor.random.chance(0.5)) return putOnce(actor);
-  return makeCall(actor, ...actor.random.pick(DRAWN));
+  return makeCall(actor, ...actor.random.pick(WEIGHTED_METHODS));
 }
 
 export function putOnce(actor: Actor): Promise<void> {
@@ -76,40 +78,50 @@ export function putOnce(actor: Actor): Promise<void> {
 async function makeCall(actor: Actor, name: string, { type, usesOwnPrefix = false, send }: Method): Promise<void> {
   const { stage, app, client, random } = actor;
   const { run, evidence } = stage;
-  const area = usesOwnPrefix || random.chance(0.5) ? homeArea(actor) : random.pick(AREAS);
-  const [key = "", other = ""] = random.shuffle(keysOfArea(area));
+  const keyPrefix = usesOwnPrefix || random.chance(0.5) ? userPrefix(actor) : random.pick(KEY_PREFIXES);
+  const [key = "", other = ""] = random.shuffle(keysWithPrefix(keyPrefix));
   const operation = evidence.calls.size + 1;
-  const mark = `v${operation}`;
-  const access = { area, type };
+  const uniqueValue = `v${operation}`;
+  const access = { keyPrefix, type };
   const call: RecordedCall = {
     app: app.name,
     user: app.user,
     name,
     access,
-    mark,
+    uniqueValue,
     invokedAt: run.nowMs,
     steps: [],
     outcome: undefined,
   };
-  evidence.calls.set(mark, call);
-  const traced = { operation, client: app.name };
+  evidence.calls.set(uniqueValue, call);
+  const traceFields = { operation, client: app.name };
   run.emit((at) => ({
     type: "client-invoke",
     at,
-    ...traced,
+    ...traceFields,
     name,
-    ...(type === "write" ? { key, value: mark } : { key: area }),
+    ...(type === "write" ? { key, value: uniqueValue } : { key: keyPrefix }),
   }));
-  const signal = drawSignal(actor);
+  const signal = randomSignal(actor);
   const expected: ExpectedError[] = ["permission-denied"];
-  const does: Request["does"] = (...steps) => {
+  const setSteps: Request["setSteps"] = (...steps) => {
     call.steps = steps;
   };
   try {
-    const { revision, output = [] } = await send({ actor, client, area, key, other, mark, signal, does, expected });
+    const { revision, output = [] } = await send({
+      actor,
+      client,
+      keyPrefix,
+      key,
+      other,
+      uniqueValue,
+      signal,
+      setSteps,
+      expected,
+    });
     call.outcome = { type: "answered", at: run.nowMs, revision, output };
-    if (type === "write") evidence.acknowledged = Math.max(evidence.acknowledged, revision ?? 0);
-    run.emit((at) => ({ type: "client-return", at, ...traced, outcome: "ok" }));
+    if (type === "write") evidence.acknowledgedRevision = Math.max(evidence.acknowledgedRevision, revision ?? 0);
+    run.emit((at) => ({ type: "client-return", at, ...traceFields, outcome: "ok" }));
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
     if (signal?.aborted === true || client.connection.ended.aborted) expected.push("cancelled");
@@ -119,22 +131,22 @@ async function makeCall(actor: Actor, name: string, { type, usesOwnPrefix = fals
     run.emit((at) => ({
       type: "client-return",
       at,
-      ...traced,
+      ...traceFields,
       outcome: call.outcome ? "fail" : "unknown",
       detail: message,
     }));
   }
-  count(actor, call);
+  countOutcome(actor, call);
 }
 
 /** Returns a timeout signal if the app cancels its calls. Some signals fire within a round trip or two. */
-function drawSignal({ stage, app, random }: Actor): AbortSignal | undefined {
+function randomSignal({ stage, app, random }: Actor): AbortSignal | undefined {
   if (app.cancelAfterMs === undefined) return undefined;
   const isEarly = stage.phase === "faults" && random.chance(0.4);
   return AbortSignal.timeout(isEarly ? random.integer({ from: 0, to: 10 }) : app.cancelAfterMs);
 }
 
-function count({ stage, name }: Actor, { user, access, invokedAt, outcome }: RecordedCall): void {
+function countOutcome({ stage, name }: Actor, { user, access, invokedAt, outcome }: RecordedCall): void {
   const { counts, plan } = stage;
   if (outcome === undefined) {
     counts["writes of unknown outcome"]++;
@@ -143,27 +155,27 @@ function count({ stage, name }: Actor, { user, access, invokedAt, outcome }: Rec
   } else {
     counts["calls answered"]++;
     if (plan.hasAuth && whenPermitted(user, access) === "on loan") counts["calls served on a lent role"]++;
-    if (access.type === "write") stage.served(name, invokedAt);
+    if (access.type === "write") stage.noteSuccess(name, invokedAt);
   }
 }
 
-async function get({ actor, area, signal, does }: Request): Promise<Answer> {
-  const { header, kvs } = await recordedGet(actor, { key: area, prefix: true }, { signal });
-  const keys = keysOfArea(area);
-  does(...keys.map((key) => ({ kind: "read", key }) as const));
+async function get({ actor, keyPrefix, signal, setSteps }: Request): Promise<Answer> {
+  const { header, kvs } = await recordedGet(actor, { key: keyPrefix, prefix: true }, { signal });
+  const keys = keysWithPrefix(keyPrefix);
+  setSteps(...keys.map((key) => ({ kind: "read", key }) as const));
   return { revision: header.revision, output: keys.map((key) => kvs.find((kv) => kv.keyText === key)?.text ?? null) };
 }
 
-async function getSerializable({ actor, area, signal }: Request): Promise<Answer> {
-  await recordedGet(actor, { key: area, prefix: true }, { serializable: true, signal });
+async function getSerializable({ actor, keyPrefix, signal }: Request): Promise<Answer> {
+  await recordedGet(actor, { key: keyPrefix, prefix: true }, { serializable: true, signal });
   return { revision: undefined };
 }
 
-async function getPast({ actor, area, signal }: Request): Promise<Answer> {
+async function getAtOldRevision({ actor, keyPrefix, signal }: Request): Promise<Answer> {
   const { evidence } = actor.stage;
   const revision = Math.max(1, evidence.revision - actor.random.integer({ from: 0, to: 20 }));
   try {
-    await recordedGet(actor, { key: area, prefix: true }, { revision, signal });
+    await recordedGet(actor, { key: keyPrefix, prefix: true }, { revision, signal });
   } catch (error) {
     if (!(error instanceof RpcError && error.code === "out-of-range" && revision < evidence.compactedAtMost))
       throw error;
@@ -171,12 +183,17 @@ async function getPast({ actor, area, signal }: Request): Promise<Answer> {
   return { revision: undefined };
 }
 
-async function getWithOptions({ actor, area, key, signal }: Request): Promise<Answer> {
+async function getWithOptions({ actor, keyPrefix, key, signal }: Request): Promise<Answer> {
   const { random, stage } = actor;
   const recent = () => Math.max(1, stage.evidence.revision - random.integer({ from: 0, to: 15 }));
   const filter = random.pick(["minModRevision", "maxModRevision", "minCreateRevision", "maxCreateRevision"] as const);
   const query = {
-    ...random.pick([{ key }, { key: area, prefix: true }, { key: area, prefix: true }, { key: area, rangeEnd: key }]),
+    ...random.pick([
+      { key },
+      { key: keyPrefix, prefix: true },
+      { key: keyPrefix, prefix: true },
+      { key: keyPrefix, rangeEnd: key },
+    ]),
     // No two keys of a prefix have the same value, or were put in the same revision, so the order is defined.
     ...(random.chance(0.6) && { sortBy: random.pick(["key", "create", "mod", "value"] as const) }),
     ...(random.chance(0.5) && { order: random.pick(["ascend", "descend"] as const) }),
@@ -189,22 +206,22 @@ async function getWithOptions({ actor, area, key, signal }: Request): Promise<An
 }
 
 /** Reads the keys one by one in a transaction. All values must come from the same revision. */
-async function readInTransaction({ actor, client, area, signal }: Request): Promise<Answer> {
+async function readInTransaction({ actor, client, keyPrefix, signal }: Request): Promise<Answer> {
   const { evidence } = actor.stage;
-  const notBefore = evidence.known;
+  const notBefore = evidence.latestKnownRevision;
   const read = async (tx: Transaction) => {
     const found = [];
-    for (const key of keysOfArea(area)) {
+    for (const key of keysWithPrefix(keyPrefix)) {
       const value = await tx.getText(key);
       if (value !== undefined) found.push({ key, value });
-      await think(actor, 1);
+      await waitForConflict(actor, 1);
     }
     return found;
   };
   const kvs = await client.transaction(read, { signal });
   evidence.readings.push({
     reader: actor.name,
-    query: { key: area, prefix: true },
+    query: { key: keyPrefix, prefix: true },
     revision: undefined,
     notBefore,
     kvs,
@@ -212,9 +229,9 @@ async function readInTransaction({ actor, client, area, signal }: Request): Prom
   return { revision: undefined };
 }
 
-async function put({ actor, client, key, mark, signal, does }: Request): Promise<Answer> {
-  does({ kind: "read", key }, { kind: "write", key, value: mark });
-  const { header, prevKv } = await client.put(key, mark, { prevKv: true, signal });
+async function put({ actor, client, key, uniqueValue, signal, setSteps }: Request): Promise<Answer> {
+  setSteps({ kind: "read", key }, { kind: "write", key, value: uniqueValue });
+  const { header, prevKv } = await client.put(key, uniqueValue, { prevKv: true, signal });
   noteKeys(actor.stage, { reader: actor.name, query: { key }, revision: header.revision - 1 }, [prevKv]);
   return { revision: header.revision, output: [prevKv?.text ?? null] };
 }
@@ -224,16 +241,16 @@ async function put({ actor, client, key, mark, signal, does }: Request): Promise
  * instead, because waiting for the expiry would prolong the run.
  */
 async function putWithTtl(request: Request): Promise<Answer> {
-  const { actor, client, mark, signal, does, expected } = request;
+  const { actor, client, uniqueValue, signal, setSteps, expected } = request;
   const { run, plan, evidence } = actor.stage;
-  const ttlSeconds = drawKeyTtl(actor);
+  const ttlSeconds = randomKeyTtl(actor);
   if (run.nowMs + ttlSeconds * 1000 > plan.faultsMs) return put(request);
-  const key = `${LEASED_PREFIX}expiring/${mark}`;
-  const write = { method: "put", key, value: mark, ttlSeconds, keepsDeadline: false };
+  const key = `${LEASED_PREFIX}expiring/${uniqueValue}`;
+  const write = { method: "put", key, value: uniqueValue, ttlSeconds, keepsDeadline: false };
   evidence.expiringWrites.push({ ...write, invokedAt: run.nowMs, outcome: undefined });
-  if (!plan.isCalm) expected.push("lease not found");
-  does({ kind: "write", key, value: mark });
-  const { header } = await client.put(key, mark, { ttlSeconds, signal });
+  if (!plan.isFaultFree) expected.push("lease not found");
+  setSteps({ kind: "write", key, value: uniqueValue });
+  const { header } = await client.put(key, uniqueValue, { ttlSeconds, signal });
   return { revision: header.revision };
 }
 
@@ -242,7 +259,7 @@ async function sendInvalid(request: Request): Promise<Answer> {
   const [refusal, send] = random.pick(INVALID_REQUESTS);
   request.expected.push(refusal);
   await send(request);
-  stage.predict(`the result of the invalid request ${request.mark}`, "success", refusal);
+  stage.expectEqual(`the result of the invalid request ${request.uniqueValue}`, "success", refusal);
   return { revision: undefined };
 }
 
@@ -250,46 +267,58 @@ async function sendInvalid(request: Request): Promise<Answer> {
  * Runs a transaction with random conditions. Both branches read the compared keys and then put the call's unique value,
  * so the read shows whether the conditions should have held.
  */
-async function compareAndPut({ actor, client, area, key, mark, signal, does }: Request): Promise<Answer> {
+async function compareAndPut({
+  actor,
+  client,
+  keyPrefix,
+  key,
+  uniqueValue,
+  signal,
+  setSteps,
+}: Request): Promise<Answer> {
   const { stage, name: reader, random } = actor;
-  const drawn = Array.from({ length: random.pick([1, 1, 2]) }, () => drawComparison(actor, area));
-  const branch = [op.get(area, { prefix: true }), op.put(key, mark)];
-  does({ kind: "write", key, value: mark });
+  const conditions = Array.from({ length: random.pick([1, 1, 2]) }, () => randomComparison(actor, keyPrefix));
+  const branch = [op.get(keyPrefix, { prefix: true }), op.put(key, uniqueValue)];
+  setSteps({ kind: "write", key, value: uniqueValue });
   const { header, succeeded, responses } = await client
-    .txn({ when: drawn.map(({ comparison }) => comparison), do: branch, otherwise: branch })
+    .txn({ when: conditions.map(({ comparison }) => comparison), do: branch, otherwise: branch })
     .commit({ signal });
   const [read] = responses;
-  if (read?.type !== "get") throw new Error(`the responses of transaction ${mark} do not match its operations`);
-  noteRange(stage, { reader, query: { key: area, prefix: true }, revision: header.revision - 1 }, read);
-  const allHold = drawn.every(({ holds }) => holds(read.kvs));
-  stage.predict(`the comparisons of ${mark}`, succeeded, allHold);
+  if (read?.type !== "get") throw new Error(`the responses of transaction ${uniqueValue} do not match its operations`);
+  noteRange(stage, { reader, query: { key: keyPrefix, prefix: true }, revision: header.revision - 1 }, read);
+  const allHold = conditions.every(({ holds }) => holds(read.kvs));
+  stage.expectEqual(`the comparisons of ${uniqueValue}`, succeeded, allHold);
   return { revision: header.revision };
 }
 
 /** Compares with the key's latest value in the recorded history. If the comparison fails, the call counts as a read. */
-async function compareAndSwap({ actor, client, key, mark, signal, does }: Request): Promise<Answer> {
+async function compareAndSwap({ actor, client, key, uniqueValue, signal, setSteps }: Request): Promise<Answer> {
   const last = actor.stage.evidence.log.findLast((event) => event.key === key);
   const from = last?.type === "put" ? last.value : null;
-  does({ kind: "cas", key, from, to: mark });
+  setSteps({ kind: "cas", key, from, to: uniqueValue });
   const { header, succeeded, responses } = await client
     .txn()
     .when(from === null ? compare.version(key, "=", 0) : compare.value(key, "=", from))
-    .do(op.put(key, mark))
+    .do(op.put(key, uniqueValue))
     .otherwise(op.get(key))
     .commit({ signal });
   const [response] = responses;
   const isEqual = response?.type !== "get" || (response.kvs[0]?.text ?? null) === from;
-  actor.stage.predict(`the comparison of ${mark}`, [succeeded, response?.type], [isEqual, isEqual ? "put" : "get"]);
+  actor.stage.expectEqual(
+    `the comparison of ${uniqueValue}`,
+    [succeeded, response?.type],
+    [isEqual, isEqual ? "put" : "get"],
+  );
   if (response?.type !== "get") return { revision: header.revision };
   noteRange(actor.stage, { reader: actor.name, query: { key }, revision: header.revision }, response);
-  does({ kind: "read", key });
+  setSteps({ kind: "read", key });
   return { revision: header.revision, output: [response.kvs[0]?.text ?? null] };
 }
 
 /** Deletes one key and writes another in one revision. */
-async function move({ actor, client, key, other, mark, signal, does }: Request): Promise<Answer> {
-  does({ kind: "write", key: other, value: null }, { kind: "write", key, value: mark });
-  const nested = op.txn({ do: [op.put(key, mark), op.get(key)] });
+async function move({ actor, client, key, other, uniqueValue, signal, setSteps }: Request): Promise<Answer> {
+  setSteps({ kind: "write", key: other, value: null }, { kind: "write", key, value: uniqueValue });
+  const nested = op.txn({ do: [op.put(key, uniqueValue), op.get(key)] });
   const { header, responses } = await client
     .txn()
     .do(op.delete(other, { prevKv: true }), nested)
@@ -298,21 +327,21 @@ async function move({ actor, client, key, other, mark, signal, does }: Request):
   const [deletion, inner] = responses;
   const read = inner?.type === "txn" ? inner.responses[1] : undefined;
   if (deletion?.type !== "delete" || read?.type !== "get")
-    throw new Error(`the responses of transaction ${mark} do not match its operations`);
+    throw new Error(`the responses of transaction ${uniqueValue} do not match its operations`);
   const { stage, name: reader } = actor;
   noteKeys(stage, { reader, query: { key: other }, revision: revision - 1, count: deletion.deleted }, deletion.prevKvs);
   noteRange(stage, { reader, query: { key }, revision }, read);
   return { revision };
 }
 
-async function update({ actor, client, key, mark, signal, does }: Request): Promise<Answer> {
+async function update({ actor, client, key, uniqueValue, signal, setSteps }: Request): Promise<Answer> {
   let attempts = 0;
   const written = await client.update(
     key,
     async (kv) => {
-      does({ kind: "cas", key, from: kv?.text ?? null, to: mark });
-      await think(actor, ++attempts);
-      return mark;
+      setSteps({ kind: "cas", key, from: kv?.text ?? null, to: uniqueValue });
+      await waitForConflict(actor, ++attempts);
+      return uniqueValue;
     },
     { signal },
   );
@@ -321,20 +350,20 @@ async function update({ actor, client, key, mark, signal, does }: Request): Prom
 }
 
 /** Reads two keys and mostly writes only one, which allows write skew unless the commit checks both. */
-async function transaction({ actor, client, key, other, mark, signal, does }: Request): Promise<Answer> {
+async function transaction({ actor, client, key, other, uniqueValue, signal, setSteps }: Request): Promise<Answer> {
   let attempts = 0;
   await client.transaction(
     async (tx) => {
       const before = (await tx.getText(other)) ?? null;
-      await think(actor, ++attempts);
+      await waitForConflict(actor, ++attempts);
       const from = (await tx.getText(key)) ?? null;
       const deletes = actor.random.chance(0.25);
       if (deletes) tx.delete(other);
-      const kept = deletes ? null : before;
-      actor.stage.predict("a transaction's second read", (await tx.getText(other)) ?? null, kept);
-      does({ kind: "cas", key: other, from: before, to: kept }, { kind: "cas", key, from, to: mark });
-      tx.put(key, mark);
-      actor.stage.predict("a transaction's own write", await tx.getText(key), mark);
+      const after = deletes ? null : before;
+      actor.stage.expectEqual("a transaction's second read", (await tx.getText(other)) ?? null, after);
+      setSteps({ kind: "cas", key: other, from: before, to: after }, { kind: "cas", key, from, to: uniqueValue });
+      tx.put(key, uniqueValue);
+      actor.stage.expectEqual("a transaction's own write", await tx.getText(key), uniqueValue);
     },
     { signal },
   );
@@ -342,7 +371,7 @@ async function transaction({ actor, client, key, other, mark, signal, does }: Re
 }
 
 /** Leaves time for a conflict between a read and the commit. */
-async function think({ stage, random }: Actor, attempt: number): Promise<void> {
+async function waitForConflict({ stage, random }: Actor, attempt: number): Promise<void> {
   if (attempt > 1) stage.counts["conflicts retried by update or transaction"]++;
   else await stage.run.sleep(random.integer({ from: 0, to: 150 }));
 }

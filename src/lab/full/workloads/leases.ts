@@ -10,61 +10,61 @@ import {
 } from "../../../client/index.ts";
 import type { RunStage } from "../stage.ts";
 import { ELECTION_NAME, FENCED_KEY, LEASED_PREFIX, LOCK_NAME } from "../users.ts";
-import { type Actor, overlapping, rest } from "./actor.ts";
+import { type Actor, runConcurrently, sleepBetweenSteps } from "./actor.ts";
 import { noteKeys } from "./answers.ts";
 import { disturbQueue, lockInBurst } from "./quick-locks.ts";
 import { waitTogether } from "./shared-waiters.ts";
 
-const LEADER = {
+const LEADER_READ = {
   query: { key: `${ELECTION_NAME}/`, prefix: true, sortBy: "create", limit: 1 },
-  isOfQueue: true,
+  onlyContenders: true,
   revision: undefined,
 } as const;
-const NAMES = [LOCK_NAME, ELECTION_NAME];
+const QUEUE_NAMES = [LOCK_NAME, ELECTION_NAME];
 const ONCE_OR_TWICE = { from: 1, to: 2 };
 
 /**
  * Errors that show that a lease has expired in the cluster. The client's own estimate may be early, because clocks
  * jump.
  */
-const ENDED_BY_CLUSTER = /lease not found|key was deleted/;
-const DRAWN_TTL_SECONDS_MIN = 2;
+const LEASE_EXPIRED_ERROR = /lease not found|key was deleted/;
+const RANDOM_TTL_SECONDS_MIN = 2;
 
-export const DRAWN_TTL_SECONDS_MAX = 3;
+export const RANDOM_TTL_SECONDS_MAX = 3;
 
 /**
  * Puts unrelated keys under the lock and election prefixes. Contenders must ignore them, although some resemble
  * contender keys or sort between them.
  */
-export async function putDataUnderNames({ run, plan }: RunStage, client: Client): Promise<void> {
-  if (plan.dataUnderNames === 0) return;
+export async function putUnrelatedKeys({ run, plan }: RunStage, client: Client): Promise<void> {
+  if (plan.unrelatedKeyCount === 0) return;
   const random = run.random("data under names");
-  const suffixes = Array.from({ length: plan.dataUnderNames }, (_, at) =>
+  const suffixes = Array.from({ length: plan.unrelatedKeyCount }, (_, at) =>
     random.pick([`${at}`, `${at}/name`, `data/${at}`]),
   );
   await client
-    .txn({ do: NAMES.flatMap((name) => suffixes.map((suffix) => op.put(`${name}/${suffix}`, "data"))) })
+    .txn({ do: QUEUE_NAMES.flatMap((name) => suffixes.map((suffix) => op.put(`${name}/${suffix}`, "data"))) })
     .commit();
 }
 
 /** Keeps a key alive for a while. Then it revokes the lease, or leaves it to expire. */
 export async function leaseOnce(actor: Actor): Promise<void> {
   const { stage, client, random } = actor;
-  const ttlSeconds = drawTtl(actor);
+  const ttlSeconds = randomTtl(actor);
   const beganAt = stage.run.nowMs;
-  const lease = await stage.unlessFailed(client.lease(ttlSeconds));
+  const lease = await stage.tryCall(client.lease(ttlSeconds));
   if (lease === undefined) return;
-  stage.predict("the TTL of a new lease", lease.ttlSeconds, ttlSeconds);
+  stage.expectEqual("the TTL of a new lease", lease.ttlSeconds, ttlSeconds);
   // A key under a lock's prefix is not a contender unless its suffix is the ID of its lease.
-  const key = `${random.pick([`${LEASED_PREFIX}key`, ...NAMES])}/${lease.id - 1n}`;
+  const key = `${random.pick([`${LEASED_PREFIX}key`, ...QUEUE_NAMES])}/${lease.id - 1n}`;
   const put = client.put(key, "alive", { lease: lease.id });
   if (await put.catch((error) => noteLoss(actor, error, beganAt))) {
-    stage.served(actor.name, beganAt);
+    stage.noteSuccess(actor.name, beganAt);
     stage.counts["leases kept"]++;
-    await rely(actor, { key, lost: lease.lost, rounds: 30 });
+    await useLeasedKey(actor, { key, lost: lease.lost, rounds: 30 });
   }
   if (stage.phase === "faults" && random.chance(0.5)) lease.close();
-  else await overlapping(actor, ONCE_OR_TWICE, () => stage.unlessFailed(lease.revoke()));
+  else await runConcurrently(actor, ONCE_OR_TWICE, () => stage.tryCall(lease.revoke()));
 }
 
 /**
@@ -73,34 +73,34 @@ export async function leaseOnce(actor: Actor): Promise<void> {
  */
 export async function lockOnce(actor: Actor): Promise<void> {
   const { stage, app, client, random } = actor;
-  if (stage.phase === "faults" && random.chance(stage.plan.isCalm ? 0.6 : 0.2)) {
-    const mayDisturb = stage.plan.isCalm && stage.plan.shortage === undefined;
-    const episode = mayDisturb && random.chance(0.5) ? disturbQueue : lockInBurst;
-    await stage.unlessFailed(episode(actor), ...lossCodes(actor));
+  if (stage.phase === "faults" && random.chance(stage.plan.isFaultFree ? 0.6 : 0.2)) {
+    const mayDisturb = stage.plan.isFaultFree && stage.plan.shortage === undefined;
+    const scenario = mayDisturb && random.chance(0.5) ? disturbQueue : lockInBurst;
+    await stage.tryCall(scenario(actor), ...lossCodes(actor));
   }
   if (stage.phase === "faults" && random.chance(0.3)) await waitTogether(actor);
   if (stage.phase !== "faults" || random.chance(0.6)) await contend(actor);
-  else if (random.chance(0.3)) await takeTurn(actor);
+  else if (random.chance(0.3)) await contendWithElect(actor);
   else if (random.chance(0.5)) await Promise.all([contend(actor), contend(actor)]);
   else {
-    const nested = client.lock(`${LOCK_NAME}/${app.name}`, { ttlSeconds: drawTtl(actor) }, () => {
+    const nested = client.lock(`${LOCK_NAME}/${app.name}`, { ttlSeconds: randomTtl(actor) }, () => {
       stage.counts["nested locks acquired"]++;
       return contend(actor);
     });
-    await stage.unlessFailed(nested, ...lossCodes(actor));
+    await stage.tryCall(nested, ...lossCodes(actor));
   }
 }
 
-async function takeTurn(actor: Actor): Promise<void> {
+async function contendWithElect(actor: Actor): Promise<void> {
   const { stage, app, client } = actor;
-  const duty = async ({ signal, revision }: Turn): Promise<void> => {
+  const task = async ({ signal, revision }: Turn): Promise<void> => {
     for (let left = 3; left > 0 && stage.phase === "faults"; left--) {
       signal.throwIfAborted();
       stage.evidence.fences.push({ series: LOCK_NAME, app: app.name, fence: revision, at: stage.run.nowMs });
-      await rest(actor);
+      await sleepBetweenSteps(actor);
     }
   };
-  await stage.unlessFailed(client.elect(LOCK_NAME, duty, { ttlSeconds: drawTtl(actor) }));
+  await stage.tryCall(client.elect(LOCK_NAME, task, { ttlSeconds: randomTtl(actor) }));
 }
 
 async function contend(actor: Actor): Promise<void> {
@@ -108,7 +108,7 @@ async function contend(actor: Actor): Promise<void> {
   const beganAt = stage.run.nowMs;
   const timeoutMs = random.integer({ from: 1, to: random.pick([20, 500]) });
   const signal = random.chance(0.2) ? AbortSignal.timeout(timeoutMs) : undefined;
-  const options = { ttlSeconds: drawTtl(actor), signal };
+  const options = { ttlSeconds: randomTtl(actor), signal };
   const waiting = random.chance(0.2) ? client.tryLock(LOCK_NAME, options) : client.lock(LOCK_NAME, options);
   const lock = await waiting.catch((error: unknown) => {
     if (signal?.aborted !== true) noteLoss(actor, error, beganAt);
@@ -118,33 +118,33 @@ async function contend(actor: Actor): Promise<void> {
   stage.counts["locks acquired"]++;
   await hold(actor, { series: LOCK_NAME, held: lock, work: () => writeFenced(actor, lock) });
   await writeFenced(actor, lock); // even if the lock was lost, as a careless application would
-  await overlapping(actor, ONCE_OR_TWICE, () => stage.unlessFailed(lock.release()));
+  await runConcurrently(actor, ONCE_OR_TWICE, () => stage.tryCall(lock.release()));
 }
 
 export async function campaignOnce(actor: Actor): Promise<void> {
   const { stage, app, client } = actor;
   const beganAt = stage.run.nowMs;
   const leadership = await client
-    .campaign(ELECTION_NAME, app.name, { ttlSeconds: drawTtl(actor) })
+    .campaign(ELECTION_NAME, app.name, { ttlSeconds: randomTtl(actor) })
     .catch((error) => noteLoss(actor, error, beganAt));
   if (leadership === undefined) return;
   stage.counts["campaigns won"]++;
   await hold(actor, {
     series: ELECTION_NAME,
     held: leadership,
-    work: () => stage.unlessFailed(proclaim(actor, leadership), "failed-precondition", ...lossCodes(actor)),
+    work: () => stage.tryCall(proclaim(actor, leadership), "failed-precondition", ...lossCodes(actor)),
   });
-  await overlapping(actor, ONCE_OR_TWICE, () => stage.unlessFailed(leadership.resign()));
+  await runConcurrently(actor, ONCE_OR_TWICE, () => stage.tryCall(leadership.resign()));
 }
 
 async function proclaim({ stage, app, client }: Actor, leadership: Leadership): Promise<void> {
   const value = `${app.name} at ${stage.run.nowMs}`;
   await leadership.proclaim(value);
-  const notBefore = stage.evidence.known;
+  const notBefore = stage.evidence.latestKnownRevision;
   const leader = await client.leader(ELECTION_NAME);
-  noteKeys(stage, { reader: app.name, ...LEADER, notBefore }, [leader]);
+  noteKeys(stage, { reader: app.name, ...LEADER_READ, notBefore }, [leader]);
   // An earlier proclamation of unknown outcome may be applied after this one.
-  if (stage.plan.isCalm) stage.predict("the leader's value", leader?.text, value);
+  if (stage.plan.isFaultFree) stage.expectEqual("the leader's value", leader?.text, value);
 }
 
 /** Follows the election's leader. It returns only if its first read fails. */
@@ -153,16 +153,16 @@ export async function observeOnce({ stage, app, name, client }: Actor): Promise<
   const follow = async (): Promise<void> => {
     for await (const leader of client.observe(ELECTION_NAME, { signal: client.connection.ended })) {
       stage.evidence.fences.push({ series, app: app.name, fence: leader.createRevision, at: stage.run.nowMs });
-      noteKeys(stage, { reader: name, ...LEADER, notBefore: leader.modRevision }, [leader]);
-      stage.served(name, stage.run.nowMs);
+      noteKeys(stage, { reader: name, ...LEADER_READ, notBefore: leader.modRevision }, [leader]);
+      stage.noteSuccess(name, stage.run.nowMs);
       stage.counts["leaders observed"]++;
     }
     throw new Error(`the iteration of ${name} ended unexpectedly`);
   };
-  await stage.unlessFailed(follow());
+  await stage.tryCall(follow());
 }
 
-interface Tenure {
+interface HoldOptions {
   readonly series: string;
   readonly held: Pick<Lock, "key" | "revision" | "lost">;
   readonly work: () => Promise<unknown>;
@@ -172,17 +172,17 @@ interface Tenure {
  * Works while holding a lock or leadership. Records the fencing token in every round in which it still appears to be
  * held.
  */
-function hold(actor: Actor, { series, held: { key, revision, lost }, work }: Tenure): Promise<void> {
+function hold(actor: Actor, { series, held: { key, revision, lost }, work }: HoldOptions): Promise<void> {
   const { stage, app, random } = actor;
-  stage.served(series, stage.run.nowMs);
+  stage.noteSuccess(series, stage.run.nowMs);
   const onRound = async (): Promise<void> => {
     stage.evidence.fences.push({ series, app: app.name, fence: revision, at: stage.run.nowMs });
     if (random.chance(0.4)) await work();
   };
-  return rely(actor, { key, lost, rounds: 8, onRound });
+  return useLeasedKey(actor, { key, lost, rounds: 8, onRound });
 }
 
-interface Reliance {
+interface LeasedKeyUse {
   readonly key: string;
   readonly lost: AbortSignal;
   /** The maximum number of rounds. */
@@ -191,7 +191,7 @@ interface Reliance {
 }
 
 /** Uses a leased key for several rounds or until `lost` is aborted, and records until when the key must exist. */
-async function rely(actor: Actor, { key, lost, rounds, onRound }: Reliance): Promise<void> {
+async function useLeasedKey(actor: Actor, { key, lost, rounds, onRound }: LeasedKeyUse): Promise<void> {
   const { stage, random } = actor;
   const leased = { key, lastsUntil: 0 };
   stage.evidence.leasedKeys.push(leased);
@@ -204,13 +204,13 @@ async function rely(actor: Actor, { key, lost, rounds, onRound }: Reliance): Pro
     leased.lastsUntil = stage.run.nowMs;
     await onRound?.();
     if (stage.phase === "end") return;
-    await rest(actor);
+    await sleepBetweenSteps(actor);
     if (stage.phase !== "faults") left = Math.min(left, 2); // the recovery waits for the next holder
   }
 }
 
 async function writeFenced({ stage, client }: Actor, { key, revision, held }: Lock): Promise<void> {
-  const result = await stage.unlessFailed(
+  const result = await stage.tryCall(
     client
       .txn()
       .when(held)
@@ -227,19 +227,19 @@ async function writeFenced({ stage, client }: Actor, { key, revision, held }: Lo
 function noteLoss(actor: Actor, error: unknown, beganAt: number): undefined {
   const { stage, name } = actor;
   stage.noteError(error, ...lossCodes(actor));
-  if (!(error instanceof RpcError && ENDED_BY_CLUSTER.test(error.message))) return;
+  if (!(error instanceof RpcError && LEASE_EXPIRED_ERROR.test(error.message))) return;
   stage.evidence.leasedKeys.push({
     key: `the key of ${name}, according to "${error.message}",`,
-    lastsUntil: beganAt + DRAWN_TTL_SECONDS_MIN * 1000,
+    lastsUntil: beganAt + RANDOM_TTL_SECONDS_MIN * 1000,
     expiredAt: stage.run.nowMs,
   });
 }
 
 /** Under faults, a lease may expire. */
 function lossCodes({ stage }: Actor): readonly RpcCode[] {
-  return stage.plan.isCalm ? [] : ["not-found"];
+  return stage.plan.isFaultFree ? [] : ["not-found"];
 }
 
-function drawTtl({ random }: Actor): number {
-  return random.integer({ from: DRAWN_TTL_SECONDS_MIN, to: DRAWN_TTL_SECONDS_MAX });
+function randomTtl({ random }: Actor): number {
+  return random.integer({ from: RANDOM_TTL_SECONDS_MIN, to: RANDOM_TTL_SECONDS_MAX });
 }

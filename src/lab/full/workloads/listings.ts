@@ -10,7 +10,7 @@ const KEY_SUFFIXES = ["", "\0", "\0\0", "/", "0", "~"];
 export async function listOnce(actor: Actor): Promise<void> {
   const { stage, app } = actor;
   if (stage.phase !== "faults") return;
-  await stage.unlessFailed(fillAndList(actor, `${PRIVATE_PREFIX}list/${app.name}/${stage.run.nowMs.toFixed(3)}/`));
+  await stage.tryCall(fillAndList(actor, `${PRIVATE_PREFIX}list/${app.name}/${stage.run.nowMs.toFixed(3)}/`));
 }
 
 async function fillAndList(actor: Actor, prefix: string): Promise<void> {
@@ -18,18 +18,18 @@ async function fillAndList(actor: Actor, prefix: string): Promise<void> {
   const { evidence, counts } = stage;
   const { first } = app.pageSizes;
   const count = random.pick([0, first, first + 1, first + random.integer({ from: 2, to: 12 })]);
-  const names = Array.from({ length: count }, (_, at) => KEY_SUFFIXES.map((ending) => `${at || ""}${ending}`)).flat();
+  const names = Array.from({ length: count }, (_, at) => KEY_SUFFIXES.map((suffix) => `${at || ""}${suffix}`)).flat();
   const keys = [...new Set(random.shuffle(names.slice(0, 2 * count)).slice(0, count))].map((name) => prefix + name);
   const neighbors = [prefix.slice(0, -1), `${prefix.slice(0, -1)}0`];
   const filled = await client.txn({ do: [...keys, ...neighbors].map((key) => op.put(key, "listed")) }).commit();
-  const notBefore = Math.max(filled.header.revision, evidence.known);
+  const notBefore = Math.max(filled.header.revision, evidence.latestKnownRevision);
   let notAfter: number | undefined;
   const kvs: KeyValue[] = [];
   try {
     for await (const kv of client.list(prefix)) {
       kvs.push(kv);
       if (kvs.length === 1 || random.chance(0.1)) {
-        const revision = await change(actor, { prefix, keys });
+        const revision = await modifyKeys(actor, { prefix, keys });
         notAfter ??= revision - 1;
       }
     }
@@ -45,7 +45,7 @@ async function fillAndList(actor: Actor, prefix: string): Promise<void> {
 }
 
 /** Changes the last page, and deletes a key of any page. Resolves with the revision. */
-async function change(
+async function modifyKeys(
   { stage, client, random }: Actor,
   { prefix, keys }: { readonly prefix: string; readonly keys: readonly string[] },
 ): Promise<number> {

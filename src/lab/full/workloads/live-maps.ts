@@ -1,7 +1,7 @@
 // Follows a live map while other clients put and delete its keys. Each state must match the store at the map's
 // revision.
 import { LEASED_PREFIX } from "../users.ts";
-import { type Actor, homeArea } from "./actor.ts";
+import { type Actor, userPrefix } from "./actor.ts";
 
 const POLL_MS = 50;
 
@@ -10,27 +10,27 @@ export async function followLiveMap(actor: Actor): Promise<void> {
   const { stage, name: reader, client, random } = actor;
   const { run, evidence } = stage;
   // In some seeds, the leased keys fill several pages.
-  const prefix = random.chance(0.3) ? LEASED_PREFIX : homeArea(actor);
-  let notBefore = evidence.known;
+  const prefix = random.chance(0.3) ? LEASED_PREFIX : userPrefix(actor);
+  let notBefore = evidence.latestKnownRevision;
   await using map = await client.live(prefix);
   const copy = new Map(map);
-  const note = (changed: readonly string[]): void => {
+  const recordState = (changed: readonly string[]): void => {
     for (const key of changed) {
       const value = map.get(key);
       if (value === undefined) copy.delete(key);
       else copy.set(key, value);
     }
-    stage.predict("the size of a copy that a live map's listener keeps", copy.size, map.size);
+    stage.expectEqual("the size of a copy that a live map's listener keeps", copy.size, map.size);
     const kvs = [...copy.keys()].sort().map((key) => ({ key: prefix + key, value: copy.get(key) ?? "" }));
     evidence.readings.push({ reader, query: { key: prefix, prefix: true }, revision: map.revision, notBefore, kvs });
     notBefore = map.revision;
   };
-  note([]);
-  map.onChange(note);
+  recordState([]);
+  map.onChange(recordState);
   const endsAt = run.nowMs + random.integer({ from: 0, to: 4000 });
   while (stage.phase === "faults" && run.nowMs < endsAt) await run.sleep(POLL_MS);
-  const due = evidence.log.findLast(({ key }) => key.startsWith(prefix))?.revision ?? 0;
-  while (map.revision < due && !map.failed.aborted) await run.sleep(POLL_MS);
+  const targetRevision = evidence.log.findLast(({ key }) => key.startsWith(prefix))?.revision ?? 0;
+  while (map.revision < targetRevision && !map.failed.aborted) await run.sleep(POLL_MS);
   map.failed.throwIfAborted();
   stage.counts["live maps followed"]++;
 }

@@ -11,8 +11,8 @@ import { type Actor, stagger } from "./actor.ts";
 const KINDS = ["increment", "increment", "increment", "update", "read-only update", "transaction"] as const;
 const CALLS_MAX = 7;
 /** The increments of another client leave the bits of the calls unchanged. */
-const RIVAL_DELTA = 2 ** CALLS_MAX;
-const RIVAL_INCREMENTS = 12;
+const OTHER_CLIENT_DELTA = 2 ** CALLS_MAX;
+const OTHER_CLIENT_INCREMENTS = 12;
 
 interface Call {
   readonly kind: (typeof KINDS)[number];
@@ -29,11 +29,11 @@ export async function mixCallsOnce(actor: Actor): Promise<void> {
   const { stage, app, random } = actor;
   if (stage.phase !== "faults") return;
   const key = `${SHARED_PREFIX}mixed/${app.name}/${stage.run.nowMs}`;
-  const contention = random.chance(0.2) ? stage.unlessFailed(contend(actor, key)) : undefined;
+  const contention = random.chance(0.2) ? stage.tryCall(contend(actor, key)) : undefined;
   const calls: Promise<SettledCall>[] = [];
   const count = random.integer({ from: 2, to: CALLS_MAX });
   for (let at = 0; at < count; at++) {
-    calls.push(settle(actor, { kind: random.pick(KINDS), key, bit: 2 ** at }));
+    calls.push(runOrCancel(actor, { kind: random.pick(KINDS), key, bit: 2 ** at }));
     if (random.chance(0.3)) await stagger(actor);
   }
   const queued = (await Promise.all(calls)).filter(({ kind }) => kind !== "transaction");
@@ -43,17 +43,18 @@ export async function mixCallsOnce(actor: Actor): Promise<void> {
 }
 
 async function contend({ stage, app }: Actor, key: string): Promise<void> {
-  await using rival = stage.connect(app.user);
-  for (let count = 0; count < RIVAL_INCREMENTS; count++) await rival.increment(key, { by: RIVAL_DELTA });
+  await using otherClient = stage.connect(app.user);
+  for (let count = 0; count < OTHER_CLIENT_INCREMENTS; count++)
+    await otherClient.increment(key, { by: OTHER_CLIENT_DELTA });
 }
 
 /** Makes the call, and sometimes cancels it. */
-async function settle(actor: Actor, call: Call): Promise<SettledCall> {
+async function runOrCancel(actor: Actor, call: Call): Promise<SettledCall> {
   const { stage, random } = actor;
-  if (random.chance(0.9)) return { ...call, seen: await stage.unlessFailed(perform(actor, call, undefined)) };
+  if (random.chance(0.9)) return { ...call, seen: await stage.tryCall(perform(actor, call, undefined)) };
   const cancel = new AbortController();
   void stagger(actor).then(() => cancel.abort());
-  return { ...call, seen: await stage.unlessFailed(perform(actor, call, cancel.signal), "cancelled") };
+  return { ...call, seen: await stage.tryCall(perform(actor, call, cancel.signal), "cancelled") };
 }
 
 async function perform(actor: Actor, { kind, key, bit }: Call, signal: AbortSignal | undefined): Promise<number> {
@@ -78,8 +79,8 @@ async function perform(actor: Actor, { kind, key, bit }: Call, signal: AbortSign
 function checkOrder({ stage }: Actor, { earlier, later }: Record<"earlier" | "later", SettledCall>): void {
   if (earlier.seen === undefined || (earlier.kind === "increment" && later.kind === "increment")) return;
   const sawLater = (earlier.seen & later.bit) !== 0;
-  stage.predict(`whether the ${earlier.kind} of ${earlier.key} saw a later ${later.kind}`, sawLater, false);
+  stage.expectEqual(`whether the ${earlier.kind} of ${earlier.key} saw a later ${later.kind}`, sawLater, false);
   if (later.seen === undefined || earlier.kind === "read-only update") return;
   const sawEarlier = (later.seen & earlier.bit) !== 0;
-  stage.predict(`whether the ${later.kind} of ${later.key} saw an earlier ${earlier.kind}`, sawEarlier, true);
+  stage.expectEqual(`whether the ${later.kind} of ${later.key} saw an earlier ${earlier.kind}`, sawEarlier, true);
 }

@@ -3,7 +3,7 @@
 import type { Prng } from "../../../base/index.ts";
 import { type Client, IndeterminateError, Maintenance, op, RpcError } from "../../../client/index.ts";
 import type { RunStage } from "../stage.ts";
-import { LOAN, SECRET_KEY } from "../users.ts";
+import { SECRET_KEY, TEMPORARY_GRANT } from "../users.ts";
 
 interface Operator {
   readonly stage: RunStage;
@@ -14,14 +14,14 @@ interface Operator {
 export async function operate(stage: RunStage): Promise<void> {
   const { run, plan } = stage;
   const operator = { stage, client: stage.connect("root"), random: run.random("operator") };
-  const duties: ((operator: Operator) => Promise<void>)[] = [];
-  if (!plan.isCalm) duties.push(moveLeader);
-  if (plan.compacts) duties.push(compact, compact);
-  if (plan.hasAuth) duties.push(lendRole, lendRole);
-  if (plan.hasAuth && !plan.isCalm) duties.push(replaceTokenKey);
-  while (stage.phase === "faults" && duties.length > 0) {
+  const tasks: ((operator: Operator) => Promise<void>)[] = [];
+  if (!plan.isFaultFree) tasks.push(moveLeader);
+  if (plan.compacts) tasks.push(compact, compact);
+  if (plan.hasAuth) tasks.push(grantRoleTemporarily, grantRoleTemporarily);
+  if (plan.hasAuth && !plan.isFaultFree) tasks.push(replaceTokenKey);
+  while (stage.phase === "faults" && tasks.length > 0) {
     await operator.random
-      .pick(duties)(operator)
+      .pick(tasks)(operator)
       .catch((error) => stage.noteError(error));
     await run.sleep(operator.random.integer({ from: 100, to: 1500 }));
   }
@@ -48,22 +48,25 @@ async function compact({ stage, client, random }: Operator): Promise<void> {
  * Grants a role and later revokes it. The recorded period ends only if both calls have a known outcome, because an
  * indeterminate grant may be applied after the revocation.
  */
-async function lendRole({ stage, client, random }: Operator): Promise<void> {
+async function grantRoleTemporarily({ stage, client, random }: Operator): Promise<void> {
   const { run, evidence } = stage;
-  const loan = { from: run.nowMs, until: Number.POSITIVE_INFINITY };
+  const grant = { from: run.nowMs, until: Number.POSITIVE_INFINITY };
   const end = (): void => {
-    loan.until = run.nowMs;
+    grant.until = run.nowMs;
   };
-  evidence.loans.push(loan);
+  evidence.temporaryGrants.push(grant);
   try {
-    await client.auth.grantRole(LOAN.user, LOAN.role);
+    await client.auth.grantRole(TEMPORARY_GRANT.user, TEMPORARY_GRANT.role);
   } catch (error) {
     if (error instanceof RpcError && !(error instanceof IndeterminateError)) end();
     throw error;
   }
   await run.sleep(random.integer({ from: 100, to: 1500 }));
   // An earlier revocation may have been applied late, so the role may already be gone.
-  await stage.unlessFailed(client.auth.revokeRole(LOAN.user, LOAN.role).then(end), "failed-precondition");
+  await stage.tryCall(
+    client.auth.revokeRole(TEMPORARY_GRANT.user, TEMPORARY_GRANT.role).then(end),
+    "failed-precondition",
+  );
 }
 
 async function replaceTokenKey({ stage, client }: Operator): Promise<void> {
@@ -90,5 +93,5 @@ async function moveLeader({ stage, client, random }: Operator): Promise<void> {
     ? client.connection.unary(Maintenance.method.moveLeader, { targetID }, forwarding)
     : client.maintenance.moveLeader(targetID);
   const moved = call.then(() => counts["leadership transfers"]++);
-  await stage.unlessFailed(moved, "member doesn't lead", "bad transferee");
+  await stage.tryCall(moved, "member doesn't lead", "bad transferee");
 }

@@ -3,7 +3,7 @@
 // All apps share a counter, and accounts whose balances add up to zero.
 import type { Transaction } from "../../../client/index.ts";
 import { ACCOUNT_PREFIX, COUNTER_KEY } from "../users.ts";
-import { type Actor, overlapping, stagger } from "./actor.ts";
+import { type Actor, runConcurrently, stagger } from "./actor.ts";
 
 const ACCOUNTS = ["a", "b", "c"].map((name) => ACCOUNT_PREFIX + name);
 /** The operations of a burst use the same keys, so that they conflict. */
@@ -15,12 +15,12 @@ const BURSTS = [
 export async function overlapOnce(actor: Actor): Promise<void> {
   const { stage, random } = actor;
   if (stage.phase !== "faults") return;
-  const programs = random.pick(BURSTS);
-  await overlapping(actor, { from: 2, to: 4 }, async () => {
+  const operations = random.pick(BURSTS);
+  await runConcurrently(actor, { from: 2, to: 4 }, async () => {
     await stagger(actor);
-    await stage.unlessFailed(
+    await stage.tryCall(
       random
-        .pick(programs)(actor)
+        .pick(operations)(actor)
         .then(() => stage.counts["overlapping programs finished"]++),
     );
   });
@@ -72,12 +72,12 @@ async function incrementByCommand({ client }: Actor): Promise<void> {
  * started just before and just after the write return the right values.
  */
 async function add(actor: Actor, tx: Transaction, key: string, amount: number): Promise<void> {
-  const values = await overlapping(actor, { from: 1, to: 3 }, () => readNumber(actor, tx, key));
+  const values = await runConcurrently(actor, { from: 1, to: 3 }, () => readNumber(actor, tx, key));
   const written = String(actor.random.pick(values) + amount);
   tx.put(key, "overwritten");
   const before = tx.getText(key);
   tx.put(key, written);
-  actor.stage.predict("the reads around a write", await Promise.all([before, tx.getText(key)]), [
+  actor.stage.expectEqual("the reads around a write", await Promise.all([before, tx.getText(key)]), [
     "overwritten",
     written,
   ]);

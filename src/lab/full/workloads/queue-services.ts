@@ -4,9 +4,9 @@ import { KeyValue } from "../../../client/internal/index.ts";
 import { Election, type LeaderKey, type LeaderResponse, Lock } from "../../../protocol/etcd/proto/index.ts";
 import type { ExpectedError } from "../stage.ts";
 import { LEASED_PREFIX } from "../users.ts";
-import { type Actor, overlapping, rest } from "./actor.ts";
+import { type Actor, runConcurrently, sleepBetweenSteps } from "./actor.ts";
 import { messagesOf, noteKeys, recordedGet } from "./answers.ts";
-import { DRAWN_TTL_SECONDS_MAX } from "./leases.ts";
+import { RANDOM_TTL_SECONDS_MAX } from "./leases.ts";
 
 /** Both services keep the same kind of queue, so their callers share one. */
 const QUEUE = `${LEASED_PREFIX}queue`;
@@ -27,32 +27,32 @@ export async function queueOnce(actor: Actor): Promise<void> {
   if (stage.phase !== "faults") return;
   const observing = random.chance(0.3) ? observe(actor) : Promise.resolve();
   await Promise.all([
-    stage.unlessFailed(observing, "cancelled", "revision compacted", ...stage.expectedStreamErrors),
-    overlapping(actor, { from: 1, to: 2 }, () => contend(actor)),
+    stage.tryCall(observing, "cancelled", "revision compacted", ...stage.expectedStreamErrors),
+    runConcurrently(actor, { from: 1, to: 2 }, () => contend(actor)),
   ]);
-  if (random.chance(0.3)) await stage.unlessFailed(readLeader(actor));
+  if (random.chance(0.3)) await stage.tryCall(readLeader(actor));
 }
 
 async function contend(actor: Actor): Promise<void> {
   const { stage, client, random } = actor;
-  const lease = await stage.unlessFailed(client.lease(DRAWN_TTL_SECONDS_MAX));
+  const lease = await stage.tryCall(client.lease(RANDOM_TTL_SECONDS_MAX));
   if (lease === undefined) return;
   const cancel = new AbortController();
   const candidacy = { lease, key: HEAD.key + lease.id.toString(16), signal: cancel.signal };
-  const mishap = random.pick(["none", "none", "cancellation", "revocation"] as const);
+  const interruption = random.pick(["none", "none", "cancellation", "revocation"] as const);
   const interrupt = async (): Promise<void> => {
     await stage.run.sleep(random.integer({ from: 0, to: random.pick([10, 200]) }));
-    if (mishap === "cancellation") cancel.abort();
-    if (mishap === "revocation") await stage.unlessFailed(lease.revoke());
+    if (interruption === "cancellation") cancel.abort();
+    if (interruption === "revocation") await stage.tryCall(lease.revoke());
   };
-  const expected = stage.plan.isCalm && mishap !== "revocation" ? [] : [...LEASE_ENDED];
-  if (mishap === "cancellation") expected.push("cancelled");
-  await Promise.all([stage.unlessFailed(takeTurn(actor, candidacy), ...expected), interrupt()]);
-  if (mishap === "cancellation" && stage.plan.isCalm) await requireNotWaiting(actor, candidacy);
-  await stage.unlessFailed(lease.revoke());
+  const expected = stage.plan.isFaultFree && interruption !== "revocation" ? [] : [...LEASE_ENDED];
+  if (interruption === "cancellation") expected.push("cancelled");
+  await Promise.all([stage.tryCall(acquireAndRelease(actor, candidacy), ...expected), interrupt()]);
+  if (interruption === "cancellation" && stage.plan.isFaultFree) await requireNotWaiting(actor, candidacy);
+  await stage.tryCall(lease.revoke());
 }
 
-async function takeTurn(actor: Actor, candidacy: Candidacy): Promise<void> {
+async function acquireAndRelease(actor: Actor, candidacy: Candidacy): Promise<void> {
   const { stage, client, random } = actor;
   let leader: LeaderKey | undefined;
   try {
@@ -64,7 +64,7 @@ async function takeTurn(actor: Actor, candidacy: Candidacy): Promise<void> {
     return;
   }
   if (random.chance(0.2)) leader = await acquire(actor, candidacy); // the holder gets its own key again
-  if (stage.phase === "faults") await rest(actor);
+  if (stage.phase === "faults") await sleepBetweenSteps(actor);
   if (leader === undefined) {
     const { header } = await client.connection.unary(Lock.method.unlock, { key: Buffer.from(candidacy.key) });
     noteKeys(stage, { reader: actor.name, query: { key: candidacy.key }, revision: Number(header?.revision) }, []);
@@ -76,7 +76,7 @@ async function takeTurn(actor: Actor, candidacy: Candidacy): Promise<void> {
 /** Calls Lock or Campaign. The caller's key must be first in the queue at some revision between call and response. */
 async function acquire(actor: Actor, { lease, key, signal }: Candidacy): Promise<LeaderKey | undefined> {
   const { stage, name: reader, client, random } = actor;
-  const notBefore = stage.evidence.known;
+  const notBefore = stage.evidence.latestKnownRevision;
   const request = { name: NAME, lease: lease.id };
   // Without a timeout, a waiter that is never woken breaks the rule that every call ends.
   const options = { kind: "write", signal, timeoutMs: Number.POSITIVE_INFINITY } as const;
@@ -84,15 +84,15 @@ async function acquire(actor: Actor, { lease, key, signal }: Candidacy): Promise
   const answer = random.chance(0.5)
     ? await client.connection.unary(Lock.method.lock, request, options)
     : (await client.connection.unary(Election.method.campaign, { ...request, value }, options)).leader;
-  stage.predict("the key of a contender", Buffer.from(answer?.key ?? []).toString(), key);
+  stage.expectEqual("the key of a contender", Buffer.from(answer?.key ?? []).toString(), key);
   stage.counts["turns granted by Lock or Election"]++;
   const leader = answer !== undefined && "rev" in answer ? answer : undefined;
-  const after = await stage.unlessFailed(recordedGet(actor, HEAD));
+  const after = await stage.tryCall(recordedGet(actor, HEAD));
   const head = { key, lease: lease.id, ...(leader && { createRevision: Number(leader.rev) }) };
   const notAfter = after?.header.revision;
   stage.evidence.readings.push({ reader, query: HEAD, revision: undefined, notBefore, notAfter, kvs: [head] });
-  if (stage.plan.isCalm && leader !== undefined && after?.kvs[0]?.keyText === key)
-    stage.predict("the value of a new leader", after.kvs[0].text, value.toString());
+  if (stage.plan.isFaultFree && leader !== undefined && after?.kvs[0]?.keyText === key)
+    stage.expectEqual("the value of a new leader", after.kvs[0].text, value.toString());
   return leader;
 }
 
@@ -120,19 +120,19 @@ async function proclaimAndResign(actor: Actor, leader: LeaderKey): Promise<void>
 async function requireNotWaiting({ stage, client }: Actor, { key }: Candidacy): Promise<void> {
   await stage.run.sleep(CLEANUP_MS);
   const { kvs } = await client.get(HEAD.key, { prefix: true, sortBy: "create" });
-  stage.predict("whether a cancelled contender still waits", kvs.findIndex((kv) => kv.keyText === key) > 0, false);
+  stage.expectEqual("whether a cancelled contender still waits", kvs.findIndex((kv) => kv.keyText === key) > 0, false);
 }
 
 async function readLeader({ stage, name: reader, client }: Actor): Promise<void> {
-  const question = { reader, query: HEAD, revision: undefined, notBefore: stage.evidence.known };
+  const context = { reader, query: HEAD, revision: undefined, notBefore: stage.evidence.latestKnownRevision };
   const answer = client.connection.unary(Election.method.leader, { name: NAME }, { kind: "read" });
   const kv = (await stage.isRefused(answer, "election without a leader")) ? undefined : (await answer).kv;
-  noteKeys(stage, question, [kv && new KeyValue(kv)]);
+  noteKeys(stage, context, [kv && new KeyValue(kv)]);
 }
 
 /** Each message must show the head of the queue at its revision, which is newer than that of the last message. */
 async function observe({ stage, name: reader, client, random }: Actor): Promise<void> {
-  let notBefore = stage.evidence.known;
+  let notBefore = stage.evidence.latestKnownRevision;
   const stream = await client.connection.answers(Election.method.observe, { name: NAME });
   void stage.run.sleep(random.integer({ from: 1, to: 1500 })).then(() => stream.cancel());
   for await (const { header, kv } of messagesOf<LeaderResponse>(stream)) {

@@ -10,20 +10,22 @@ import type { Actor } from "./actor.ts";
 /** Members round the TTL up. */
 const OPTIONS = { ttlSeconds: 2.5 };
 /** The delayed request must arrive after the next lock is acquired, and before that lock is released. */
-const DELAY_MS = { held: 200, arrival: 400 };
+const DELAY_MS = { request: 200, lockHeld: 400 };
 
 /** Acquires two private locks in succession. Rejects as soon as any call fails. */
 export async function lockInBurst(actor: Actor): Promise<void> {
   const { stage, client, random } = actor;
   const prefix = ownPrefix(actor);
-  const isDelayed = !stage.plan.isCalm && random.chance(0.7);
-  if (isDelayed) stage.traffic.overtaken.set(prefix, DELAY_MS.held);
-  const previous = await client.lock(`${prefix}a`, OPTIONS).finally(() => stage.traffic.overtaken.delete(prefix));
+  const isDelayed = !stage.plan.isFaultFree && random.chance(0.7);
+  if (isDelayed) stage.traffic.firstAttemptDelays.set(prefix, DELAY_MS.request);
+  const previous = await client
+    .lock(`${prefix}a`, OPTIONS)
+    .finally(() => stage.traffic.firstAttemptDelays.delete(prefix));
   await previous.release();
   const lock = await client.lock(prefix + random.pick(["a", "b"]), OPTIONS);
   try {
-    await stage.run.sleep(isDelayed ? DELAY_MS.arrival : 100);
-    await judgeSuccessor(actor, { prefix, previous, lock });
+    await stage.run.sleep(isDelayed ? DELAY_MS.lockHeld : 100);
+    await checkSuccessor(actor, { prefix, previous, lock });
     if (isDelayed) stage.counts["locks with a late copy of a request"]++;
   } finally {
     await lock.release();
@@ -31,19 +33,19 @@ export async function lockInBurst(actor: Actor): Promise<void> {
 }
 
 /** A released lock has no effect on the next one, and its key doesn't come back. */
-async function judgeSuccessor(
+async function checkSuccessor(
   { stage, client }: Actor,
   { prefix, previous, lock }: { readonly prefix: string; readonly previous: Lock; readonly lock: Lock },
 ): Promise<void> {
-  stage.predict("whether two locks have the same lease", leaseOf(previous) === leaseOf(lock), false);
+  stage.expectEqual("whether two locks have the same lease", leaseOf(previous) === leaseOf(lock), false);
   const { succeeded, responses } = await client
     .txn({ when: [previous.held], otherwise: [op.get(prefix, { prefix: true })] })
     .commit();
-  stage.predict("whether a released lock is held", succeeded, false);
+  stage.expectEqual("whether a released lock is held", succeeded, false);
   // The lock may be lost only through the client's local expiry estimate, because nothing deletes its key.
   if (lock.lost.aborted && !/deleted|not found/.test(lock.lost.reason.message)) return;
   const keys = responses.flatMap((response) => (response.type === "get" ? response.kvs : []));
-  stage.predict("the keys of a burst of locks", keys.map(({ keyText }) => keyText).join(), lock.key);
+  stage.expectEqual("the keys of a burst of locks", keys.map(({ keyText }) => keyText).join(), lock.key);
 }
 
 /** Removes the key of one of three contenders without telling its owner. Use this only in runs without faults. */
@@ -57,7 +59,7 @@ export async function disturbQueue(actor: Actor): Promise<void> {
   if (victim === "holder" && random.chance(0.5)) await remove(holder.key);
   const served: string[] = [];
   const wait = (waiter: string) =>
-    stage.unlessFailed(
+    stage.tryCall(
       client.lock(name, OPTIONS, () => served.push(waiter)),
       "not-found",
     );
@@ -68,11 +70,11 @@ export async function disturbQueue(actor: Actor): Promise<void> {
   await settle();
   await (victim === "holder" ? remove(holder.key) : client.delete(first?.key ?? name));
   await settle();
-  stage.predict("whether a holder has noticed its loss", holder.lost.aborted, victim === "holder");
-  stage.predict("the waiters served before a release", served.join(), victim === "holder" ? "first,second" : "");
+  stage.expectEqual("whether a holder has noticed its loss", holder.lost.aborted, victim === "holder");
+  stage.expectEqual("the waiters served before a release", served.join(), victim === "holder" ? "first,second" : "");
   await holder.release();
   await Promise.all(waits);
-  stage.predict("the waiters served", served.join(), victim === "holder" ? "first,second" : "second");
+  stage.expectEqual("the waiters served", served.join(), victim === "holder" ? "first,second" : "second");
   stage.counts["queues disturbed"]++;
 }
 

@@ -52,7 +52,7 @@ const LEARNER = "absent";
 const DISARM_ABSENT_ALARM = { action: AlarmRequest_AlarmAction.DEACTIVATE, memberID: 1n, alarm: AlarmType.NOSPACE };
 const READ = { kind: "read" } as const;
 
-const NEEDS_READ = byPermission({
+const NEEDS_READ = permissionProbes({
   get: ({ guest }) => guest.get(KEY),
   "count of a wider range": ({ guest }) => guest.get(PREFIX, { prefix: true, countOnly: true }),
   comparison: ({ guest }) => guest.txn({ when: [compare.version(KEY, "=", 0)] }).commit(),
@@ -67,7 +67,7 @@ const NEEDS_READ = byPermission({
     firstMessageOf(await guest.connection.answers(KV.method.rangeStream, { key: Buffer.from(KEY) })),
 });
 
-const NEEDS_WRITE = byPermission({
+const NEEDS_WRITE = permissionProbes({
   put: ({ guest }) => guest.put(KEY, ""),
   "delete of a wider range": ({ guest }) => guest.delete(PREFIX, { rangeEnd: `${KEY}!` }),
   "put in the other branch": ({ guest }) => guest.txn({ otherwise: [op.put(KEY, "")] }).commit(),
@@ -83,7 +83,9 @@ export const REGISTERS: Readonly<Record<RegisterName, Register>> = {
     clear: async ({ root }) => (await root.delete(KEY)).deleted === 1,
     reads: {
       get: async ({ root }) => (await root.getKey(KEY)) !== undefined,
-      "put that keeps the value": setUnless("key not found", ({ root }) => root.put(KEY, "", { ignoreValue: true })),
+      "put that keeps the value": falseIfRejected("key not found", ({ root }) =>
+        root.put(KEY, "", { ignoreValue: true }),
+      ),
       async RangeStream({ root }) {
         const stream = await root.connection.answers(KV.method.rangeStream, { key: Buffer.from(KEY) });
         return (await firstMessageOf(stream)).rangeResponse?.count === 1n;
@@ -92,14 +94,14 @@ export const REGISTERS: Readonly<Record<RegisterName, Register>> = {
   },
   lease: {
     // `grantLease` would repeat the request, which may then be applied twice.
-    set: setIf("lease exists", ({ root }) =>
+    set: trueIfRejected("lease exists", ({ root }) =>
       root.connection.unary(Lease.method.leaseGrant, { ID: LEASE, TTL: BigInt(LONG_TTL_SECONDS) }),
     ),
-    clear: setUnless("lease not found", ({ root }) => root.revokeLease(LEASE)),
+    clear: falseIfRejected("lease not found", ({ root }) => root.revokeLease(LEASE)),
     reads: {
       leases: async ({ root }) => (await root.leases()).includes(LEASE),
       leaseTime: async ({ root }) => (await root.leaseTime(LEASE)).ttlSeconds > 0,
-      put: setUnless("lease not found", ({ root }) => root.put(KEY, "", { lease: LEASE })),
+      put: falseIfRejected("lease not found", ({ root }) => root.put(KEY, "", { lease: LEASE })),
       "get of its key": async ({ root }) => ((await root.getKey(KEY)) === undefined ? undefined : true),
       // A deposed leader may still renew a lease that its successor has revoked, so only a rejection counts.
       async renewal({ stage, root }) {
@@ -109,20 +111,20 @@ export const REGISTERS: Readonly<Record<RegisterName, Register>> = {
     },
   },
   user: {
-    set: setIf("user or role exists", ({ root }) => root.auth.addUser(NAME)),
-    clear: setUnless("user or role not found", ({ root }) => root.auth.removeUser(NAME)),
+    set: trueIfRejected("user or role exists", ({ root }) => root.auth.addUser(NAME)),
+    clear: falseIfRejected("user or role not found", ({ root }) => root.auth.removeUser(NAME)),
     reads: {
-      user: setUnless("user or role not found", ({ root }) => root.auth.user(NAME)),
+      user: falseIfRejected("user or role not found", ({ root }) => root.auth.user(NAME)),
       users: async ({ root }) => (await root.auth.users()).includes(NAME),
     },
   },
   role: {
-    set: setIf("user or role exists", ({ root }) => root.auth.addRole(NAME)),
-    clear: setUnless("user or role not found", ({ root }) => root.auth.removeRole(NAME)),
+    set: trueIfRejected("user or role exists", ({ root }) => root.auth.addRole(NAME)),
+    clear: falseIfRejected("user or role not found", ({ root }) => root.auth.removeRole(NAME)),
     reads: {
-      role: setUnless("user or role not found", ({ root }) => root.auth.role(NAME)),
+      role: falseIfRejected("user or role not found", ({ root }) => root.auth.role(NAME)),
       roles: async ({ root }) => (await root.auth.roles()).includes(NAME),
-      grant: setUnless("user or role not found", ({ root }) => root.auth.grant(NAME, "read", KEY)),
+      grant: falseIfRejected("user or role not found", ({ root }) => root.auth.grant(NAME, "read", KEY)),
     },
   },
   // The leader validates membership changes against its local state, which may be stale, so a rejection proves nothing.
@@ -139,12 +141,12 @@ export const REGISTERS: Readonly<Record<RegisterName, Register>> = {
       members: async ({ root }) => (await root.cluster.members()).some(({ isLearner }) => isLearner),
       async moveLeader({ stage, root }) {
         await root.maintenance.moveLeader(await findLearner(root));
-        stage.predict("whether a learner gets the leadership", true, false);
+        stage.expectEqual("whether a learner gets the leadership", true, false);
         return undefined;
       },
       async promotion({ stage, root }) {
         await root.cluster.promote(await findLearner(root));
-        stage.predict("whether a learner that never started is promoted", true, false);
+        stage.expectEqual("whether a learner that never started is promoted", true, false);
         return undefined;
       },
     },
@@ -152,10 +154,10 @@ export const REGISTERS: Readonly<Record<RegisterName, Register>> = {
   },
   password: {
     prepare: ({ auth }) => auth.addUser(GUEST.user, "another"),
-    set: blindly(({ root }) => root.auth.changePassword(GUEST.user, GUEST.password)),
-    clear: blindly(({ root }) => root.auth.changePassword(GUEST.user, "another")),
+    set: blindWrite(({ root }) => root.auth.changePassword(GUEST.user, GUEST.password)),
+    clear: blindWrite(({ root }) => root.auth.changePassword(GUEST.user, "another")),
     reads: {
-      Authenticate: setUnless("wrong password", ({ root }) =>
+      Authenticate: falseIfRejected("wrong password", ({ root }) =>
         root.connection.unary(Auth.method.authenticate, { name: GUEST.user, password: GUEST.password }, READ),
       ),
       "call with a token": ({ guest }) => guest.auth.user(GUEST.user).then(() => true),
@@ -165,11 +167,11 @@ export const REGISTERS: Readonly<Record<RegisterName, Register>> = {
   },
   "root role": {
     prepare: ({ auth }) => auth.addUser(GUEST.user, GUEST.password),
-    set: blindly(({ root }) => root.auth.grantRole(GUEST.user, "root")),
-    clear: setUnless("not granted", ({ root }) => root.auth.revokeRole(GUEST.user, "root")),
+    set: blindWrite(({ root }) => root.auth.grantRole(GUEST.user, "root")),
+    clear: falseIfRejected("not granted", ({ root }) => root.auth.revokeRole(GUEST.user, "root")),
     reads: {
       user: async ({ guest }) => (await guest.auth.user(GUEST.user)).roles.includes("root"),
-      ...byPermission({
+      ...permissionProbes({
         get: ({ guest }) => guest.get(KEY),
         users: ({ guest }) => guest.auth.users(),
         "another user": ({ guest }) => guest.auth.user("ann"),
@@ -201,8 +203,8 @@ function permissionRegister(type: "read" | "write", reads: Register["reads"]): R
         root.put(`${KEY}/leased`, "", { lease: LEASE }),
       ]);
     },
-    set: blindly(({ root }) => root.auth.grant(NAME, type, KEY, { prefix: true })),
-    clear: setUnless("not granted", ({ root }) => root.auth.revoke(NAME, KEY, { prefix: true })),
+    set: blindWrite(({ root }) => root.auth.grant(NAME, type, KEY, { prefix: true })),
+    clear: falseIfRejected("not granted", ({ root }) => root.auth.revoke(NAME, KEY, { prefix: true })),
     reads,
   };
 }
@@ -213,19 +215,21 @@ async function findLearner({ cluster }: Client): Promise<bigint> {
 }
 
 /** Reads the bit as set if the call fails with this error, and as clear if it succeeds. */
-function setIf(refusal: CallErrorName, call: Call): RegisterAccess {
+function trueIfRejected(refusal: CallErrorName, call: Call): RegisterAccess {
   return (caller) => caller.stage.isRefused(call(caller), refusal);
 }
 
 /** Reads the bit as clear if the call fails with this error, and as set if it succeeds. */
-function setUnless(refusal: CallErrorName, call: Call): RegisterAccess {
+function falseIfRejected(refusal: CallErrorName, call: Call): RegisterAccess {
   return async (caller) => !(await caller.stage.isRefused(call(caller), refusal));
 }
 
-function blindly(call: Call): RegisterAccess {
+function blindWrite(call: Call): RegisterAccess {
   return (caller) => call(caller).then(() => undefined);
 }
 
-function byPermission(calls: Readonly<Record<string, Call>>): Register["reads"] {
-  return Object.fromEntries(Object.entries(calls).map(([name, call]) => [name, setUnless("permission denied", call)]));
+function permissionProbes(calls: Readonly<Record<string, Call>>): Register["reads"] {
+  return Object.fromEntries(
+    Object.entries(calls).map(([name, call]) => [name, falseIfRejected("permission denied", call)]),
+  );
 }

@@ -16,7 +16,7 @@ export async function replaceMembers(stage: RunStage): Promise<void> {
   const { run, plan, counts } = stage;
   const random = run.random("replacements");
   const client = stage.connect("root");
-  const leavers = random.shuffle(stage.initialMembers);
+  const removalOrder = random.shuffle(stage.initialMembers);
   for (const [at, joiner] of stage.joiners.entries()) {
     await run.sleep(random.integer({ from: 0, to: plan.faultsMs / 3 }));
     if (stage.phase !== "faults") return;
@@ -24,7 +24,7 @@ export async function replaceMembers(stage: RunStage): Promise<void> {
     const isJoiner = ({ peerUrls }: ClusterMember) => peerUrls.includes(peerUrl);
     // A second voter that hasn't started would leave no majority to list the members.
     const isLearner = random.chance(0.5) || stage.initialMembers.length < 3;
-    const id = await change(stage, client, {
+    const id = await changeMembership(stage, client, {
       request: () => client.cluster.add([peerUrl], { isLearner }),
       result: (members) => members.find(isJoiner)?.id,
     });
@@ -32,19 +32,19 @@ export async function replaceMembers(stage: RunStage): Promise<void> {
     counts["members joined"]++;
     if (stage.phase === "faults" && random.chance(0.35)) await readBeforeCatchUp(stage, joiner);
     if (plan.hasAuth) await tryUnauthorizedCalls(stage, joiner, "a caller without a user");
-    await change(stage, client, {
+    await changeMembership(stage, client, {
       request: () => client.cluster.promote(id),
       result: (members) => members.find((member) => member.id === id && !member.isLearner),
     });
     await awaitVote(stage, joiner);
-    const leaver = run.cluster.member(leavers[at] ?? "");
-    await change(stage, client, {
-      request: () => client.cluster.remove(leaver.id),
-      result: (members) => (members.some((member) => member.id === leaver.id) ? undefined : members),
+    const oldMember = run.cluster.member(removalOrder[at] ?? "");
+    await changeMembership(stage, client, {
+      request: () => client.cluster.remove(oldMember.id),
+      result: (members) => (members.some((member) => member.id === oldMember.id) ? undefined : members),
     });
     counts["members removed"]++;
     await run.sleep(random.integer({ from: 0, to: 1500 })); // it may still run, and have clients
-    run.cluster.retire(leaver.name);
+    run.cluster.retire(oldMember.name);
   }
 }
 
@@ -72,7 +72,7 @@ async function readBeforeCatchUp(stage: RunStage, joiner: string): Promise<void>
  */
 async function awaitVote(stage: RunStage, joiner: string): Promise<void> {
   await using client = stage.connect("root", { members: [joiner] });
-  while ((await stage.unlessFailed(client.get(SECRET_KEY))) === undefined) await stage.run.sleep(RETRY_MS);
+  while ((await stage.tryCall(client.get(SECRET_KEY))) === undefined) await stage.run.sleep(RETRY_MS);
 }
 
 interface Change<Result> {
@@ -82,12 +82,16 @@ interface Change<Result> {
 }
 
 /** Repeats a request until the list of members shows its effect. */
-async function change<Result>(stage: RunStage, client: Client, { request, result }: Change<Result>): Promise<Result> {
+async function changeMembership<Result>(
+  stage: RunStage,
+  client: Client,
+  { request, result }: Change<Result>,
+): Promise<Result> {
   for (;;) {
-    const members = await stage.unlessFailed(client.cluster.members());
+    const members = await stage.tryCall(client.cluster.members());
     const found = members && result(members);
     if (found !== undefined) return found;
-    if (members === undefined || (await stage.unlessFailed(request(), ...REFUSALS)) === undefined)
+    if (members === undefined || (await stage.tryCall(request(), ...REFUSALS)) === undefined)
       await stage.run.sleep(RETRY_MS);
   }
 }

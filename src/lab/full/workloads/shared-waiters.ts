@@ -2,13 +2,13 @@
 // cancel, while the run's faults and compactions interrupt the watch. The fencing checker verifies mutual exclusion.
 import type { Lock } from "../../../client/index.ts";
 import { LEASED_PREFIX } from "../users.ts";
-import { type Actor, overlapping, stagger } from "./actor.ts";
+import { type Actor, runConcurrently, stagger } from "./actor.ts";
 
 /** No data is stored under this name, because data disables the shared watch. */
 const NAME = `${LEASED_PREFIX}shared-waiters`;
 
 export async function waitTogether(actor: Actor): Promise<void> {
-  await overlapping(actor, { from: 3, to: 6 }, async () => {
+  await runConcurrently(actor, { from: 3, to: 6 }, async () => {
     await waitOnce(actor);
     if (actor.stage.phase === "faults" && actor.random.chance(0.3)) await waitOnce(actor);
   });
@@ -22,7 +22,7 @@ async function waitOnce(actor: Actor): Promise<void> {
     await client.lock(NAME, { ttlSeconds: 3, signal }, (lock) => hold(actor, lock));
   } catch (error) {
     if (signal?.aborted && error === signal.reason) return;
-    if (stage.plan.isCalm) stage.noteError(error);
+    if (stage.plan.isFaultFree) stage.noteError(error);
     else stage.noteError(error, "not-found"); // faults can make the lease expire
   }
 }

@@ -16,11 +16,10 @@ const TTL_SECONDS = 2;
 const ANSWER_DELAY_MS_MAX = 600;
 
 /** Opens a watch stream that requires a leader. If the member stays leaderless, waits for it to close the stream. */
-export async function watchAt(stage: RunStage, name: string): Promise<void> {
+export async function watchWhileLeaderless(stage: RunStage, name: string): Promise<void> {
   const { run, plan } = stage;
   await using client = stage.connect("root", { members: [name] });
-  const { stream } =
-    (await stage.unlessFailed(client.connection.duplex(Watch.method.watch, { requireLeader: true }))) ?? {};
+  const { stream } = (await stage.tryCall(client.connection.duplex(Watch.method.watch, { requireLeader: true }))) ?? {};
   if (stream === undefined) return;
   stream.write(
     create(WatchRequestSchema, { requestUnion: { case: "createRequest", value: keyRange(SECRET_KEY, {}) } }),
@@ -29,7 +28,7 @@ export async function watchAt(stage: RunStage, name: string): Promise<void> {
   const receive = async (): Promise<void> => {
     for await (const _ of messagesOf(stream)) isEstablished = true;
   };
-  const ended = stage.unlessFailed(receive(), "cancelled");
+  const ended = stage.tryCall(receive(), "cancelled");
   const process = run.processes.find((each) => each.name === name);
   const limitMs = LEADERLESS_TIMEOUTS_MAX * (plan.cluster.config?.electionTimeoutMs ?? 0);
   for (let sinceMs = run.nowMs; stage.phase === "faults"; await run.sleep(POLL_MS)) {
@@ -49,10 +48,10 @@ export async function holdOnFailingLink(stage: RunStage): Promise<void> {
   const { run, evidence } = stage;
   const random = run.random("failing link");
   const links: ClientLink[] = [];
-  let isMuted = false;
+  let isBlocked = false;
   const opened = (link: ClientLink): void => {
     links.push(link);
-    if (isMuted) link.mute();
+    if (isBlocked) link.blockRequests();
   };
   const client = stage.connect("root", { opened });
   const hold = async (): Promise<void> => {
@@ -63,11 +62,11 @@ export async function holdOnFailingLink(stage: RunStage): Promise<void> {
     const delayMs = random.float() * ANSWER_DELAY_MS_MAX;
     for (const link of links) link.delayAnswers(delayMs);
     await run.sleep(random.float() * TTL_SECONDS * 1000);
-    isMuted = true;
-    for (const link of links) link.mute();
+    isBlocked = true;
+    for (const link of links) link.blockRequests();
     for (; !lease.lost.aborted; await run.sleep(POLL_MS)) leased.lastsUntil = run.nowMs;
     stage.counts["leases reported lost"]++;
   };
-  await stage.unlessFailed(hold(), "not-found");
+  await stage.tryCall(hold(), "not-found");
   client.close();
 }

@@ -114,7 +114,7 @@ export async function useExpiredToken(stage: RunStage, ttlMs: number): Promise<v
   const { token } = await client.connection.unary(Auth.method.authenticate, { name, password }, { kind: "read" });
   await run.sleep(ttlMs + 1);
   const users = client.connection.unary(Auth.method.userList, {}, { kind: "read", metadata: { token } });
-  if ((await stage.unlessFailed(users, "unauthenticated")) === undefined) counts["expired tokens refused"]++;
+  if ((await stage.tryCall(users, "unauthenticated")) === undefined) counts["expired tokens refused"]++;
   else
     evidence.unauthorizedCalls.push({
       caller: "root with an expired token",

@@ -11,17 +11,17 @@ import {
 import type { RecordedWatch } from "../evidence.ts";
 import type { SeenEvent } from "../judges/events.ts";
 import type { ExpectedError, RunStage } from "../stage.ts";
-import { keysOfArea, LOAN } from "../users.ts";
+import { keysWithPrefix, TEMPORARY_GRANT } from "../users.ts";
 import { reducedValue } from "../values.ts";
-import { type Actor, homeArea, rest } from "./actor.ts";
+import { type Actor, sleepBetweenSteps, userPrefix } from "./actor.ts";
 import { noteKeys } from "./answers.ts";
 import { putOnce } from "./key-values.ts";
 import { followLiveMap } from "./live-maps.ts";
 
 /** The arguments of a watch. */
-interface Watching extends Pick<WatchOptions, "startRevision" | "prevKv" | "progressNotify" | "signal"> {
+interface WatchArguments extends Pick<WatchOptions, "startRevision" | "prevKv" | "progressNotify" | "signal"> {
   readonly query: RecordedWatch["query"];
-  readonly needsLoan?: boolean;
+  readonly needsGrant?: boolean;
   /** Runs when the watcher exists, before its iteration. */
   readonly onReady?: () => Promise<void>;
   /** Called after each step of the iteration that has events. */
@@ -29,13 +29,13 @@ interface Watching extends Pick<WatchOptions, "startRevision" | "prevKv" | "prog
 }
 
 /** Never resolves. The operator compacts only what the witness has received, so any error of its watch is a bug. */
-export async function witness(stage: RunStage): Promise<void> {
+export async function recordHistory(stage: RunStage): Promise<void> {
   const { log, seenAt } = stage.evidence;
   const client = stage.connect("root");
   const watchAll = () => client.watch("", { prefix: true, startRevision: 1 });
   let watcher = watchAll();
   // Faults have already started, and a watcher survives outages only once it is established, so retry until then.
-  while (!(await stage.unlessFailed(watcher.ready().then(() => true)))) watcher = watchAll();
+  while (!(await stage.tryCall(watcher.ready().then(() => true)))) watcher = watchAll();
   for await (const { events } of watcher) {
     for (const event of events) {
       log.push({ ...seenEventOf(event), lease: event.kv.lease });
@@ -46,27 +46,27 @@ export async function witness(stage: RunStage): Promise<void> {
 
 export function watchOnce(actor: Actor): Promise<void> {
   const { stage, random } = actor;
-  if (stage.phase !== "faults" || random.chance(0.4)) return watchArea(actor);
-  if (random.chance(0.3)) return stage.unlessFailed(followLiveMap(actor));
+  if (stage.phase !== "faults" || random.chance(0.4)) return watchUserPrefix(actor);
+  if (random.chance(0.3)) return stage.tryCall(followLiveMap(actor));
   // A concurrent compaction would leave a gap in the result of `history`.
   return !stage.plan.compacts && random.chance(0.25) ? readHistory(actor) : watchBriefly(actor);
 }
 
 /** Watches the user's key prefix for several responses. There is no time limit, so a stalled watch is detected. */
-function watchArea(actor: Actor): Promise<void> {
+function watchUserPrefix(actor: Actor): Promise<void> {
   const { stage, random } = actor;
   const isSlow = random.chance(0.2);
   let steps = random.integer({ from: 1, to: random.pick([2, 30]) });
-  return follow(actor, {
-    ...drawWatchOptions(actor),
-    query: { key: homeArea(actor), prefix: true },
+  return runWatcher(actor, {
+    ...randomWatchOptions(actor),
+    query: { key: userPrefix(actor), prefix: true },
     // A fault that is aimed at this put also hits a watcher whose first event is in flight.
     async onReady() {
       if (stage.phase === "faults") await putOnce(actor);
     },
     async isDone(events) {
-      for (const { kv } of events) stage.served(actor.name, stage.evidence.calls.get(kv.text)?.invokedAt ?? 0);
-      if (isSlow && stage.phase === "faults") await rest(actor);
+      for (const { kv } of events) stage.noteSuccess(actor.name, stage.evidence.calls.get(kv.text)?.invokedAt ?? 0);
+      if (isSlow && stage.phase === "faults") await sleepBetweenSteps(actor);
       return --steps === 0;
     },
   });
@@ -77,22 +77,22 @@ function watchArea(actor: Actor): Promise<void> {
  */
 function watchBriefly(actor: Actor): Promise<void> {
   const { stage, app, random } = actor;
-  const needsLoan = stage.plan.hasAuth && app.user === LOAN.user && random.chance(0.6);
-  const area = needsLoan ? "ann/" : homeArea(actor);
-  const keys = random.chance(0.3) ? { key: random.pick(keysOfArea(area)) } : { key: area, prefix: true };
-  return follow(actor, {
-    ...drawWatchOptions(actor),
+  const needsGrant = stage.plan.hasAuth && app.user === TEMPORARY_GRANT.user && random.chance(0.6);
+  const keyPrefix = needsGrant ? "ann/" : userPrefix(actor);
+  const keys = random.chance(0.3) ? { key: random.pick(keysWithPrefix(keyPrefix)) } : { key: keyPrefix, prefix: true };
+  return runWatcher(actor, {
+    ...randomWatchOptions(actor),
     query: { ...keys, ...random.pick([{}, { without: "puts" }, { without: "deletes" }] as const) },
-    needsLoan,
+    needsGrant,
     signal: AbortSignal.timeout(random.integer({ from: 1, to: 2500 })),
     isDone: () => false,
   });
 }
 
-export function drawWatchOptions({
+export function randomWatchOptions({
   stage,
   random,
-}: Actor): Pick<Watching, "startRevision" | "prevKv" | "progressNotify"> {
+}: Actor): Pick<WatchArguments, "startRevision" | "prevKv" | "progressNotify"> {
   const recent = Math.max(1, stage.evidence.revision + random.integer({ from: -30, to: 3 }));
   return {
     startRevision: random.chance(0.5) ? undefined : recent,
@@ -102,27 +102,27 @@ export function drawWatchOptions({
 }
 
 /** Runs one Watcher, and records what it delivers. */
-export async function follow(
+export async function runWatcher(
   actor: Actor,
-  { query, needsLoan = false, onReady, isDone, ...options }: Watching,
+  { query, needsGrant = false, onReady, isDone, ...options }: WatchArguments,
 ): Promise<void> {
   const { stage, app, client } = actor;
   const { startRevision, prevKv = false, signal } = options;
   const { key, ...selection } = query;
   await using watcher = client.watch(key, { ...selection, ...options });
   const expected: ExpectedError[] = [];
-  if (needsLoan) expected.push("permission-denied");
+  if (needsGrant) expected.push("permission-denied");
   if (signal !== undefined) expected.push("cancelled");
   const ready = watcher.ready().then(() => true);
-  if (!(await stage.unlessFailed(ready, ...expected))) return;
-  const borrowing = needsLoan && { borrowed: new Map<string, number>() };
+  if (!(await stage.tryCall(ready, ...expected))) return;
+  const arrivalFields = needsGrant && { arrivalTimes: new Map<string, number>() };
   const watch: RecordedWatch = {
     app: app.name,
     query,
     startRevision,
     readyAt: stage.run.nowMs,
     batches: [],
-    ...borrowing,
+    ...arrivalFields,
   };
   stage.evidence.watches.push(watch);
   await onReady?.();
@@ -130,12 +130,12 @@ export async function follow(
     for await (const change of watcher) {
       noteChange(actor, watch, change, { prevKv });
       if (change.events.length === 0)
-        stage.predict("whether a watcher asked for progress", options.progressNotify, true);
+        stage.expectEqual("whether a watcher asked for progress", options.progressNotify, true);
       else if (await isDone(change.events)) return;
     }
     if (signal?.aborted !== true) throw new Error(`the iteration of ${actor.name} ended unexpectedly`);
   } catch (error) {
-    if (needsLoan && error instanceof RpcError && error.code === "permission-denied") return;
+    if (needsGrant && error instanceof RpcError && error.code === "permission-denied") return;
     if (!(error instanceof CompactedError) || error instanceof RestoredError) throw error;
     watch.compactRevision = error.compactRevision;
     stage.counts["watches ended by a compaction"]++;
@@ -145,14 +145,14 @@ export async function follow(
 async function readHistory(actor: Actor): Promise<void> {
   const { stage, app, client } = actor;
   const { run, evidence, counts } = stage;
-  const query = { key: homeArea(actor), prefix: true };
-  const { known } = evidence;
+  const query = { key: userPrefix(actor), prefix: true };
+  const { latestKnownRevision } = evidence;
   const watch: RecordedWatch = { app: app.name, query, startRevision: 1, readyAt: run.nowMs, batches: [] };
   evidence.watches.push(watch);
   try {
     for await (const change of client.history(query.key, { prefix: true }))
       noteChange(actor, watch, change, { prevKv: true });
-    watch.progress = known;
+    watch.progress = latestKnownRevision;
     counts["histories read"]++;
   } catch (error) {
     stage.noteError(error);
@@ -164,7 +164,7 @@ export function noteChange(
   { stage, name: reader }: Actor,
   watch: RecordedWatch,
   { header, events }: WatchedChange,
-  asked: { readonly prevKv: boolean },
+  requested: { readonly prevKv: boolean },
 ): void {
   const { run, evidence, counts } = stage;
   if (events.length === 0) {
@@ -173,17 +173,17 @@ export function noteChange(
     return;
   }
   const isLate = events.some(({ kv }) => kv.modRevision <= (watch.progress ?? 0));
-  stage.predict("whether an event follows the progress notification that covers it", isLate, false);
+  stage.expectEqual("whether an event follows the progress notification that covers it", isLate, false);
   watch.batches.push(events.map(seenEventOf));
   counts["events delivered"] += events.length;
   for (const { type, kv, prevKv } of events) {
     const query = { key: kv.keyText };
     const revision = kv.modRevision;
-    if (!asked.prevKv) stage.predict("a previous state that wasn't requested", prevKv, undefined);
+    if (!requested.prevKv) stage.expectEqual("a previous state that wasn't requested", prevKv, undefined);
     if (type === "put") noteKeys(stage, { reader, query, revision }, [kv]);
-    if (type === "put") watch.borrowed?.set(kv.text, run.nowMs);
+    if (type === "put") watch.arrivalTimes?.set(kv.text, run.nowMs);
     // A compaction may have removed the previous state.
-    if (prevKv !== undefined || (asked.prevKv && revision > evidence.compactedAtMost))
+    if (prevKv !== undefined || (requested.prevKv && revision > evidence.compactedAtMost))
       noteKeys(stage, { reader, query, revision: revision - 1 }, [prevKv]);
   }
 }

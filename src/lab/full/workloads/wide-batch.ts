@@ -26,16 +26,16 @@ export async function putWideBatch(stage: RunStage): Promise<void> {
   );
 
   const attached = (await client.leaseTime(lease, { keys: true })).keys.map(toText);
-  stage.predict("the keys of the wide batch's lease", attached.sort(), keys);
+  stage.expectEqual("the keys of the wide batch's lease", attached.sort(), keys);
   const streamKeys = async (): Promise<void> => {
     const range = { key: Buffer.from(PREFIX), rangeEnd: Buffer.from(END) };
     const stream = await client.connection.answers(KV.method.rangeStream, range);
     const streamed: string[] = [];
     for await (const { rangeResponse } of messagesOf<RangeStreamResponse>(stream))
       for (const { key } of rangeResponse?.kvs ?? []) streamed.push(toText(key));
-    stage.predict("the streamed keys of the wide batch", streamed, keys);
+    stage.expectEqual("the streamed keys of the wide batch", streamed, keys);
   };
-  await stage.unlessFailed(streamKeys(), "revision compacted", ...stage.expectedStreamErrors);
+  await stage.tryCall(streamKeys(), "revision compacted", ...stage.expectedStreamErrors);
 
   const remove = async (): Promise<void> => {
     if (random.chance(0.5)) {

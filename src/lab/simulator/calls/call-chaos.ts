@@ -4,20 +4,20 @@ import { NO_SUCH_USER, ROOT } from "../../../db/auth/index.ts";
 import type { CallPorts } from "../database/observer.ts";
 import type { ChaosPorts, SystemFaults } from "../system.ts";
 import type { CallRequest } from "./call.ts";
-import { drawSetup, USER_NAMES } from "./draw-auth.ts";
-import { type CallGeneratorContext, COMMANDS, drawCall } from "./draw-calls.ts";
-import { drawBulkPut } from "./draw-requests.ts";
+import { randomAuthSetup, USER_NAMES } from "./draw-auth.ts";
+import { type CallGeneratorContext, COMMANDS, randomCall } from "./draw-calls.ts";
+import { randomBulkPut } from "./draw-requests.ts";
 
 /** The interval between the commands that enable authentication, and the delay before that setup is retried. */
 const SETUP_STEP_MS = 5;
 const SETUP_PAUSE_MS = 300;
 
 /** The time that a write usually needs. */
-const OVERTAKE_MS = 100;
+const WRITE_LATENCY_MS = 100;
 
-type Draw = (drawing: CallGeneratorContext) => CallRequest["call"];
+type CallGenerator = (context: CallGeneratorContext) => CallRequest["call"];
 
-interface Signing {
+interface CallerOptions {
   readonly rootChance: number;
 }
 
@@ -40,45 +40,46 @@ export class CallChaos {
     this.#prng = new Prng(`${run.world.seed}/calls`);
   }
 
-  atRates(): SystemFaults["atRates"] {
-    const burst = (most: number, draw: Draw, signing: Signing) => {
-      this.#repair();
-      const target = this.#target();
+  actionsByRate(): SystemFaults["actionsByRate"] {
+    const burst = (maxCalls: number, generate: CallGenerator, callerOptions: CallerOptions) => {
+      this.#runOperatorTasks();
+      const target = this.#pickTarget();
       // The calls of a burst share their messages and their sync, so they cost little more than one.
-      for (let left = this.#prng.integer({ from: 1, to: most }); left > 0 && target !== undefined; left--) {
-        this.#call(target, draw, signing);
+      for (let left = this.#prng.integer({ from: 1, to: maxCalls }); left > 0 && target !== undefined; left--) {
+        this.#call(target, generate, callerOptions);
       }
     };
     return {
-      call: () => burst(3, drawCall, { rootChance: 0.3 }),
+      call: () => burst(3, randomCall, { rootChance: 0.3 }),
       authChange: () => burst(3, COMMANDS.auth[1], { rootChance: 0.9 }),
       alarm: () => burst(3, COMMANDS.alarm[1], { rootChance: 0.7 }),
     };
   }
 
   /** Picks a member, usually one that knows the leader, because most calls to other members would just wait. */
-  #target(): Target | undefined {
+  #pickTarget(): Target | undefined {
     const target = (this.#prng.chance(0.5) ? this.#leader() : undefined) ?? this.#anyMember();
     return target?.replica.leader !== undefined || this.#prng.chance(0.2) ? target : undefined;
   }
 
-  #call(target: Target, draw: Draw, { rootChance }: Signing): void {
-    const call = draw(target);
-    this.#send(target.node, { call, ...this.#drawCredentials(target, this.#prng.chance(rootChance)) });
-    if ((call.type === "range-stream" || call.type === "watch") && this.#prng.chance(0.1)) this.#overtake(target);
+  #call(target: Target, generate: CallGenerator, { rootChance }: CallerOptions): void {
+    const call = generate(target);
+    this.#send(target.node, { call, ...this.#randomCredentials(target, this.#prng.chance(rootChance)) });
+    if ((call.type === "range-stream" || call.type === "watch") && this.#prng.chance(0.1))
+      this.#overwriteAndCompact(target);
   }
 
   /** Overwrites the keys, and compacts their history while a slow reader still needs it. */
-  #overtake(target: Target): void {
-    this.#send(target.node, { call: { type: "txn", request: drawBulkPut(target) }, by: "cluster" });
-    this.#ports.after(OVERTAKE_MS, () => {
+  #overwriteAndCompact(target: Target): void {
+    this.#send(target.node, { call: { type: "txn", request: randomBulkPut(target) }, by: "cluster" });
+    this.#ports.after(WRITE_LATENCY_MS, () => {
       const { revision } = target.replica.watchable.store;
       this.#send(target.node, { call: { type: "compact", revision }, by: "cluster" });
     });
   }
 
   /** Acts as an operator: disarms alarms, and enables authentication if this seed uses it. */
-  #repair(): void {
+  #runOperatorTasks(): void {
     const leader = this.#leader();
     if (leader === undefined) return;
     const { node, replica } = leader;
@@ -90,7 +91,7 @@ export class CallChaos {
     if (settings.rates.authChange === undefined || replica.auth.isEnabled || queue.now < this.#setupDue) return;
     if (replica.clusterVersion < 3) return;
     this.#setupDue = queue.now + SETUP_PAUSE_MS;
-    for (const [at, change] of drawSetup(leader, replica.auth).entries()) {
+    for (const [at, change] of randomAuthSetup(leader, replica.auth).entries()) {
       this.#ports.after(at * SETUP_STEP_MS, () => this.#send(node, { call: { type: "auth", change }, by: "cluster" }));
     }
   }
@@ -99,7 +100,7 @@ export class CallChaos {
    * Picks the caller's credentials: usually a fresh token, but sometimes the user's previous token, a certificate for
    * an unknown user, or none.
    */
-  #drawCredentials({ replica: { auth } }: Target, isRoot: boolean): Pick<CallRequest, "by"> {
+  #randomCredentials({ replica: { auth } }: Target, isRoot: boolean): Pick<CallRequest, "by"> {
     const prng = this.#prng;
     if (auth.users.length === 0 || prng.chance(0.03)) return {};
     const known = USER_NAMES.filter((name) => auth.user(name) !== undefined);
@@ -111,7 +112,7 @@ export class CallChaos {
   }
 
   #send(node: string, request: Omit<CallRequest, "kind">): void {
-    this.#ports.do({ type: "request", node, request: { kind: "call", ...request } });
+    this.#ports.perform({ type: "request", node, request: { kind: "call", ...request } });
   }
 
   #leader(): Target | undefined {
@@ -126,7 +127,7 @@ export class CallChaos {
   #targetAt(node: string | undefined): Target | undefined {
     const { members } = this.#run;
     const replica = members.find(({ id }) => id === node)?.running?.replica;
-    const spares = members.filter(({ isInvited, retired }) => !isInvited && !retired).map(({ id }) => id);
+    const spares = members.filter(({ wasAdded: isInvited, retired }) => !isInvited && !retired).map(({ id }) => id);
     return node === undefined || replica === undefined ? undefined : { node, replica, spares, prng: this.#prng };
   }
 }

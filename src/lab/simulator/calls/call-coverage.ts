@@ -53,39 +53,46 @@ type Group = keyof typeof GROUPS;
 export type CallSituation = { [Name in Group]: `${Name} ${keyof (typeof GROUPS)[Name] & string}` }[Group];
 
 export function callSituations(): readonly CallSituation[] {
-  return namesOf(GROUPS).flatMap((group) => among(group, Object.keys(GROUPS[group])));
+  return namesOf(GROUPS).flatMap((group) => countersInGroup(group, Object.keys(GROUPS[group])));
 }
 
 /** Returns the counters to increment for an executed command or query. */
-export function situationsOf(call: MemberCommand | Query): readonly CallSituation[] {
-  return [...among("command", [call.type]), ...among("query", [call.type]), ...partsIn(call)];
+export function countersForCall(call: MemberCommand | Query): readonly CallSituation[] {
+  return [
+    ...countersInGroup("command", [call.type]),
+    ...countersInGroup("query", [call.type]),
+    ...countersForOptions(call),
+  ];
 }
 
-export function situationsOfRefusal(refused: string): readonly CallSituation[] {
-  return among("refusal", [refused]);
+export function countersForRefusal(refused: string): readonly CallSituation[] {
+  return countersInGroup("refusal", [refused]);
 }
 
-function partsIn(call: MemberCommand | Query | RequestOp): readonly CallSituation[] {
+function countersForOptions(call: MemberCommand | Query | RequestOp): readonly CallSituation[] {
   switch (call.type) {
     case "auth":
-      return among("auth", [call.change.type]);
+      return countersInGroup("auth", [call.change.type]);
     case "alarm":
-      return among("alarm", [call.alarm.type]);
+      return countersInGroup("alarm", [call.alarm.type]);
     case "range":
     case "put":
     case "increment":
     case "delete-range":
     case "watch":
-      return among(
+      return countersInGroup(
         `${call.type} with`,
         Object.entries(call.request).flatMap(([name, value]) => (value ? [name] : [])),
       );
     case "txn":
     case "read-txn": {
       const { compare, success, failure } = call.request;
-      const operations = [...success, ...failure].flatMap((op) => [...among("txn with", [op.type]), ...partsIn(op)]);
+      const operations = [...success, ...failure].flatMap((op) => [
+        ...countersInGroup("txn with", [op.type]),
+        ...countersForOptions(op),
+      ]);
       return [
-        ...among(
+        ...countersInGroup(
           "txn comparing",
           compare.map(({ target }) => target),
         ),
@@ -97,6 +104,6 @@ function partsIn(call: MemberCommand | Query | RequestOp): readonly CallSituatio
   }
 }
 
-function among(group: Group, names: readonly string[]): readonly CallSituation[] {
+function countersInGroup(group: Group, names: readonly string[]): readonly CallSituation[] {
   return names.filter((name) => name in GROUPS[group]).map((name) => `${group} ${name}` as CallSituation);
 }

@@ -9,15 +9,15 @@ import type { LogIndex } from "../../../raft/index.ts";
 import type { MemberIncarnation, SimulatedMember } from "../database/member.ts";
 import type { CallPorts, DatabaseObserver } from "../database/observer.ts";
 import { violated } from "../invariants/ground-truth.ts";
-import { ordinarySeconds } from "../invariants/lease-deadlines.ts";
+import { effectiveTtlSeconds } from "../invariants/lease-deadlines.ts";
 import { requireAnswer } from "../invariants/model-difference.ts";
 import type { ModelLog, ReplayedEntry } from "../model/model-log.ts";
 import { conflictIn, deletesOwnPut } from "../model/txn-conflicts.ts";
 import { electionMs } from "../settings.ts";
-import { type CalledCommand, type CallRequest, callOf, type MemberCall, type Query } from "./call.ts";
-import { type CallSituation, situationsOf, situationsOfRefusal } from "./call-coverage.ts";
+import { type CallCommand, type CallRequest, decodeCall, type MemberCall, type Query } from "./call.ts";
+import { type CallSituation, countersForCall, countersForRefusal } from "./call-coverage.ts";
 import { QUERIES } from "./draw-calls.ts";
-import { type Asked, Queries } from "./queries.ts";
+import { type CallContext, Queries } from "./queries.ts";
 
 type LeaseQuery = Extract<Query, { readonly id: LeaseId }>;
 
@@ -36,33 +36,33 @@ export class CallRunner {
 
   make(member: SimulatedMember, request: CallRequest): void {
     this.#isUsed = true;
-    const call = callOf(request.call);
-    if (member.running === undefined || !this.#isHarmless(call, member.running)) return;
-    const floor = this.#log.lastIndex;
+    const call = decodeCall(request.call);
+    if (member.running === undefined || !this.#isCheckable(call, member.running)) return;
+    const minIndex = this.#log.lastIndex;
     member.turn((running) => {
-      const asked = { member, running, by: principalAt(running, request.by) };
-      if (!isQuery(call)) this.#propose(call, asked);
-      else if ("id" in call) this.#askLeader(call, asked, floor);
-      else if (call.isSerializable === true) this.#serve(call, asked);
-      else this.#afterReadIndex(asked, floor, () => this.#serve(call, asked));
+      const context = { member, running, by: principalAt(running, request.by) };
+      if (!isQuery(call)) this.#propose(call, context);
+      else if ("id" in call) this.#sendLeaseQuery(call, context, minIndex);
+      else if (call.isSerializable === true) this.#serve(call, context);
+      else this.#afterReadIndex(context, minIndex, () => this.#serve(call, context));
     });
   }
 
   committed({ command, result }: ReplayedEntry): void {
     if (!this.#isUsed || command === undefined) return;
     this.#count(
-      result !== undefined && "refused" in result ? situationsOfRefusal(result.refused) : situationsOf(command),
+      result !== undefined && "refused" in result ? countersForRefusal(result.refused) : countersForCall(command),
     );
   }
 
   /** Returns false for calls that must be skipped because the other checkers cannot handle them. */
-  #isHarmless(call: MemberCall, running: MemberIncarnation): boolean {
+  #isCheckable(call: MemberCall, running: MemberIncarnation): boolean {
     const { ledger, members, mayChange } = this.#ports;
     switch (call.type) {
       case "compact":
         // The ledger must read every revision before it is compacted.
-        ledger.take(running.replica.watchable.store);
-        return call.revision <= ledger.next;
+        ledger.recordHistory(running.replica.watchable.store);
+        return call.revision <= ledger.nextRevision;
       case "member-add":
       case "member-promote":
       case "member-remove": {
@@ -84,7 +84,7 @@ export class CallRunner {
     }
   }
 
-  #propose(call: CalledCommand, { member, running, by }: Asked): void {
+  #propose(call: CallCommand, { member, running, by }: CallContext): void {
     const { replica } = running;
     const command: MemberCommand = { ...call, by };
     // Older cluster versions have no principals.
@@ -101,59 +101,62 @@ export class CallRunner {
     });
   }
 
-  #afterReadIndex({ member, running }: Asked, floor: LogIndex, serve: () => void): void {
+  #afterReadIndex({ member, running }: CallContext, minIndex: LogIndex, serve: () => void): void {
     const { replica, waiting } = running;
     const id = replica.readIndex(member.clock);
     if (id === undefined) return;
-    const served = () => {
+    const onReadIndex = () => {
       const index = replica.appliedIndex;
-      if (index < floor)
-        violated("L5 fresh reads", `${member.id} served a read at index ${index}, but ${floor} was already committed`);
+      if (index < minIndex)
+        violated(
+          "L5 fresh reads",
+          `${member.id} served a read at index ${index}, but ${minIndex} was already committed`,
+        );
       serve();
     };
-    waiting.reads.set(id, [...(waiting.reads.get(id) ?? []), served]);
+    waiting.reads.set(id, [...(waiting.reads.get(id) ?? []), onReadIndex]);
   }
 
-  #serve(query: Exclude<Query, LeaseQuery>, asked: Asked): void {
-    if (this.#queries.serve(query, asked)) this.#count(situationsOf(query));
+  #serve(query: Exclude<Query, LeaseQuery>, context: CallContext): void {
+    if (this.#queries.serve(query, context)) this.#count(countersForCall(query));
   }
 
-  #askLeader(query: LeaseQuery, { member, running }: Asked, floor: LogIndex): void {
+  #sendLeaseQuery(query: LeaseQuery, { member, running }: CallContext, minIndex: LogIndex): void {
     const { replica, waiting } = running;
     const { observer, leases, world } = this.#ports;
     const { type, id } = query;
     const isRenewal = type === "lease-keep-alive";
     const request = isRenewal ? replica.leaseKeepAlive(id, member.clock) : replica.leaseTimeToLive(id, member.clock);
     if (request === undefined) return;
-    if (isRenewal) observer.askedToRenew(member, request, id);
+    if (isRenewal) observer.onRenewalRequest(member, request, id);
     const promisedUntil = leases.until(Number(id));
     waiting.leases.set(request, ({ time }) => {
       // The response is rounded down to seconds.
-      const endsBy = world.queue.now + (time === undefined ? 0 : 1000 * (time.remainingSeconds + 1));
-      if (endsBy < Math.min(promisedUntil, leases.until(Number(id)))) {
+      const expiresBy = world.queue.now + (time === undefined ? 0 : 1000 * (time.remainingSeconds + 1));
+      if (expiresBy < Math.min(promisedUntil, leases.until(Number(id)))) {
         violated("no lease ends early", `${member.id} reports a shorter TTL for lease ${id} than was acknowledged`);
       }
       // A leader that was just replaced may still renew a lease that its successor has revoked.
-      if (time !== undefined) this.#requireGranted(query, time, isRenewal ? 0 : floor);
-      this.#count(situationsOf(query));
+      if (time !== undefined) this.#requireGranted(query, time, isRenewal ? 0 : minIndex);
+      this.#count(countersForCall(query));
     });
   }
 
   /**
-   * Checks that the lease existed with the reported TTL at some index from `floor` on, and that its remaining time does
-   * not exceed that TTL plus the extension after a leader change.
+   * Checks that the lease existed with the reported TTL at some index from `minIndex` on, and that its remaining time
+   * does not exceed that TTL plus the extension after a leader change.
    */
-  #requireGranted({ type, id }: LeaseQuery, time: LeaseTtl, floor: LogIndex): void {
+  #requireGranted({ type, id }: LeaseQuery, time: LeaseTtl, minIndex: LogIndex): void {
     const { grantedSeconds, remainingSeconds } = time;
     const secondsOf = ({ ttlSeconds, deadlineMs }: Lease) =>
-      deadlineMs === undefined ? ordinarySeconds(ttlSeconds, electionMs(this.#ports.world.settings)) : ttlSeconds;
-    const isIt = (index: LogIndex) =>
+      deadlineMs === undefined ? effectiveTtlSeconds(ttlSeconds, electionMs(this.#ports.world.settings)) : ttlSeconds;
+    const hasLeaseAt = (index: LogIndex) =>
       this.#log.at(index).state.leases.some((lease) => lease.id === id && secondsOf(lease) === grantedSeconds);
     let index = this.#log.lastIndex;
-    while (index >= floor && !isIt(index)) index--;
+    while (index >= minIndex && !hasLeaseAt(index)) index--;
     const secondsMax = grantedSeconds + electionMs(this.#ports.world.settings) / 1000;
     const secondsMin = type === "lease-keep-alive" ? grantedSeconds : 0;
-    if (time.id === id && index >= floor && secondsMin <= remainingSeconds && remainingSeconds <= secondsMax) return;
+    if (time.id === id && index >= minIndex && secondsMin <= remainingSeconds && remainingSeconds <= secondsMax) return;
     violated(
       "answers match the model",
       `${type} of ${id}: lease ${time.id} never had ${remainingSeconds} s left of a ${grantedSeconds} s TTL`,
@@ -161,7 +164,7 @@ export class CallRunner {
   }
 
   #count(situations: readonly CallSituation[]): void {
-    for (const situation of situations) this.#ports.world.coverage.note(situation);
+    for (const situation of situations) this.#ports.world.coverage.increment(situation);
   }
 }
 
@@ -177,5 +180,5 @@ function principalAt({ replica }: MemberIncarnation, by: CallRequest["by"]): Pri
 /** Returns the effective TTL of a lease grant, or an empty object for any other command. */
 function grantedTtl(command: MemberCommand, electionTimeoutMs: number): { readonly ttlSeconds?: number } {
   if (command.type !== "lease-grant") return {};
-  return { ttlSeconds: ordinarySeconds(command.ttlSeconds, electionTimeoutMs) };
+  return { ttlSeconds: effectiveTtlSeconds(command.ttlSeconds, electionTimeoutMs) };
 }

@@ -32,11 +32,16 @@ export type Query = (
 ) & { readonly isSerializable?: boolean };
 
 /** The commands that only replicas propose. */
-export type OwnCommandType = "lease-checkpoint" | "lease-expire" | "member-publish" | "bootstrap" | "cluster-version";
+export type InternalCommandType =
+  | "lease-checkpoint"
+  | "lease-expire"
+  | "member-publish"
+  | "bootstrap"
+  | "cluster-version";
 
-export type CalledCommand = Exclude<Command | ClusterCommand | AuthCommand, { readonly type: OwnCommandType }>;
+export type CallCommand = Exclude<Command | ClusterCommand | AuthCommand, { readonly type: InternalCommandType }>;
 
-export type MemberCall = CalledCommand | Query;
+export type MemberCall = CallCommand | Query;
 
 /** The JSON form of a value: bytes are text, ids are hexadecimal, and undefined is null. */
 export type Plain<Value> = Value extends Uint8Array | bigint
@@ -55,25 +60,25 @@ export interface CallRequest {
   readonly by?: "cluster" | { readonly name: string; readonly since?: number };
 }
 
-const BYTES = ["key", "rangeEnd", "value", "tokenKey"];
-const IDS = ["id", "lease", "memberId"];
+const BYTE_FIELDS = ["key", "rangeEnd", "value", "tokenKey"];
+const ID_FIELDS = ["id", "lease", "memberId"];
 
 /** Decodes a call from its JSON form. */
-export function callOf(plain: Plain<MemberCall>): MemberCall {
-  return revived(plain, "") as MemberCall;
+export function decodeCall(plain: Plain<MemberCall>): MemberCall {
+  return decodeValue(plain, "") as MemberCall;
 }
 
-function revived(value: unknown, name: string): unknown {
+function decodeValue(value: unknown, name: string): unknown {
   if (typeof value === "string") {
-    if (BYTES.includes(name)) return encodeText(value);
-    return IDS.includes(name) ? parseId(value) : value;
+    if (BYTE_FIELDS.includes(name)) return encodeText(value);
+    return ID_FIELDS.includes(name) ? parseId(value) : value;
   }
   if (typeof value !== "object" || value === null) return value ?? undefined;
-  if (Array.isArray(value)) return value.map((each) => revived(each, name));
+  if (Array.isArray(value)) return value.map((each) => decodeValue(each, name));
   // An operand has the type of the field that it is compared with.
   const target = "target" in value ? String(value.target) : "";
   const fields: Record<string, unknown> = { ...value };
-  for (const field in fields) fields[field] = revived(fields[field], field === "operand" ? target : field);
+  for (const field in fields) fields[field] = decodeValue(fields[field], field === "operand" ? target : field);
   return fields;
 }
 

@@ -35,9 +35,9 @@ export class CheckedStream {
   /** Adds a watcher, and cancels it after `forMs`. Throws RuleBroken. */
   watch(request: WatchRequest, forMs: number): void {
     // A pending response may cancel a watcher, and free its ID.
-    if (request.watchId !== undefined) this.#take();
+    if (request.watchId !== undefined) this.#drainResponses();
     const { revision } = this.#state;
-    const refused = this.#refusalOf(request);
+    const refused = this.#expectedRefusal(request);
     const created = this.#stream.watch(request);
     const watchId = request.watchId ?? ("watchId" in created ? created.watchId : 0);
     requireAnswer(
@@ -46,19 +46,19 @@ export class CheckedStream {
       refused === undefined ? { watchId, revision } : { refused },
     );
     if (refused !== undefined) return;
-    if (this.#watchers.has(watchId)) this.#take();
-    if (this.#watchers.has(watchId)) this.#broken(watchId, "is created twice");
+    if (this.#watchers.has(watchId)) this.#drainResponses();
+    if (this.#watchers.has(watchId)) this.#throwViolation(watchId, "is created twice");
     const watcher = { request, next: request.startRevision || revision + 1 };
     this.#watchers.set(watchId, watcher);
     for (let poll = 1; poll <= POLLS; poll++) {
-      this.#member.later(this.#running, (poll * forMs) / POLLS, () => {
+      this.#member.runAfter(this.#running, (poll * forMs) / POLLS, () => {
         if (this.#watchers.get(watchId) !== watcher) return;
         this.#stream.progress(watchId);
-        this.#take();
+        this.#drainResponses();
       });
     }
     // Cancel some time after the last poll, so that responses may still be queued.
-    this.#member.later(this.#running, forMs + forMs / POLLS, () => {
+    this.#member.runAfter(this.#running, forMs + forMs / POLLS, () => {
       if (this.#watchers.get(watchId) === watcher && this.#stream.cancel(watchId)) this.#watchers.delete(watchId);
     });
   }
@@ -67,16 +67,16 @@ export class CheckedStream {
     return this.#log.at(this.#running.replica.appliedIndex).state;
   }
 
-  #refusalOf(request: WatchRequest): string | undefined {
+  #expectedRefusal(request: WatchRequest): string | undefined {
     if (!covers(request, request.key)) return "empty-range";
     if (request.watchId !== undefined && this.#watchers.has(request.watchId)) return "duplicate-watch-id";
     return (request.startRevision ?? 0) < 0 ? "compacted" : undefined;
   }
 
-  #take(): void {
+  #drainResponses(): void {
     for (const response of this.#stream.take()) {
       const watcher = this.#watchers.get(response.watchId);
-      if (watcher === undefined) this.#broken(response.watchId, `received ${response.type} after cancellation`);
+      if (watcher === undefined) this.#throwViolation(response.watchId, `received ${response.type} after cancellation`);
       this.#check(watcher, response);
     }
   }
@@ -86,28 +86,31 @@ export class CheckedStream {
     const { next, request } = watcher;
     const { revision, compactRevision } = this.#state;
     if (response.type === "compacted") {
-      const isTrue = next < response.compactRevision && response.compactRevision <= compactRevision;
-      if (!isTrue)
-        this.#broken(watchId, `at revision ${next} was wrongly cancelled by compaction at ${response.compactRevision}`);
+      const isJustified = next < response.compactRevision && response.compactRevision <= compactRevision;
+      if (!isJustified)
+        this.#throwViolation(
+          watchId,
+          `at revision ${next} was wrongly cancelled by compaction at ${response.compactRevision}`,
+        );
       this.#watchers.delete(watchId);
       return;
     }
     const isInOrder =
       response.revision >= next - (response.type === "progress" ? 1 : 0) && response.revision <= revision;
     if (!isInOrder)
-      this.#broken(watchId, `expected revision ${next}, but got ${response.type} at ${response.revision}`);
+      this.#throwViolation(watchId, `expected revision ${next}, but got ${response.type} at ${response.revision}`);
     watcher.next = response.revision + 1;
     const found = response.type === "events" ? response.events : [];
     const expected = this.#log.history.changes
-      .filter(({ main, event }) => next <= main && main <= response.revision && isWanted(request, event))
+      .filter(({ main, event }) => next <= main && main <= response.revision && matchesWatch(request, event))
       .map(({ main, event }, at) => {
         // The previous version may have been compacted before the response was made.
-        const isGone = main - 1 < compactRevision && found[at]?.prevKv === undefined;
+        const isPrevCompacted = main - 1 < compactRevision && found[at]?.prevKv === undefined;
         // As in etcd, a key that one transaction deletes and creates again has no previous version.
         const isCreated = event.kv.createRevision === main;
         const [prevKv] =
-          request.prevKv === true && !isGone && !isCreated
-            ? this.#log.history.seenAt(main - 1, { key: event.kv.key })
+          request.prevKv === true && !isPrevCompacted && !isCreated
+            ? this.#log.history.visibleAt(main - 1, { key: event.kv.key })
             : [];
         return { ...event, prevKv };
       });
@@ -118,11 +121,11 @@ export class CheckedStream {
     );
   }
 
-  #broken(watchId: number, what: string): never {
+  #throwViolation(watchId: number, what: string): never {
     violated("a watcher sees everything, once and in order", `at ${this.#member.id}, watcher ${watchId} ${what}`);
   }
 }
 
-function isWanted(request: WatchRequest, { type, kv }: KeyEvent): boolean {
+function matchesWatch(request: WatchRequest, { type, kv }: KeyEvent): boolean {
   return covers(request, kv.key) && (type === "put" ? request.noPut : request.noDelete) !== true;
 }

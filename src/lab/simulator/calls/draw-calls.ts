@@ -2,22 +2,22 @@
 import type { Prng } from "../../../base/index.ts";
 import type { AlarmType, MemberCommand } from "../../../db/replica/index.ts";
 import { attributesOf } from "../database/commands.ts";
-import type { MemberCall, OwnCommandType, Plain, Query } from "./call.ts";
+import type { InternalCommandType, MemberCall, Plain, Query } from "./call.ts";
 import { AUTH_CHANGES } from "./draw-auth.ts";
 import {
-  drawBulkPut,
-  drawDelete,
-  drawIncrement,
-  drawLease,
-  drawLeaseId,
-  drawOverlapping,
-  drawPut,
-  drawRange,
-  drawRevision,
-  drawTxn,
-  drawWatch,
   type GeneratorContext,
   namesOf,
+  pickLease,
+  randomBulkPut,
+  randomDelete,
+  randomIncrement,
+  randomLeaseId,
+  randomOverlappingTxn,
+  randomPut,
+  randomRange,
+  randomRevision,
+  randomTxn,
+  randomWatch,
 } from "./draw-requests.ts";
 
 export interface CallGeneratorContext extends GeneratorContext {
@@ -26,60 +26,68 @@ export interface CallGeneratorContext extends GeneratorContext {
 }
 
 /** A call type's weight and generator. Types with weight 0 are scheduled separately, at their own rate. */
-type Draw<Type> = readonly [
+type WeightedGenerator<Type> = readonly [
   weight: number,
-  draw: (drawing: CallGeneratorContext) => Plain<MemberCall & { type: Type }>,
+  draw: (context: CallGeneratorContext) => Plain<MemberCall & { type: Type }>,
 ];
 
 /** No machine has this id. */
-const STRANGER = "ff";
+const UNKNOWN_MEMBER_ID = "ff";
 export const ALARM_TYPES: Record<AlarmType, null> = { nospace: null, corrupt: null };
 
 const TRANSACTIONS = [
-  [4, drawBulkPut],
-  [3, drawOverlapping],
-  [13, (drawing: GeneratorContext) => drawTxn(drawing, { depth: 2, isReadOnly: false })],
+  [4, randomBulkPut],
+  [3, randomOverlappingTxn],
+  [13, (context: GeneratorContext) => randomTxn(context, { depth: 2, isReadOnly: false })],
 ] as const;
 
 export const COMMANDS: {
-  readonly [Type in MemberCommand["type"]]: Type extends OwnCommandType ? "proposed by replicas" : Draw<Type>;
+  readonly [Type in MemberCommand["type"]]: Type extends InternalCommandType
+    ? "proposed by replicas"
+    : WeightedGenerator<Type>;
 } = {
-  put: [12, (drawing) => ({ type: "put", request: drawPut(drawing) })],
-  increment: [8, (drawing) => ({ type: "increment", request: drawIncrement(drawing) })],
-  "delete-range": [4, (drawing) => ({ type: "delete-range", request: drawDelete(drawing) })],
-  txn: [20, (drawing) => ({ type: "txn", request: weighted(drawing.prng, TRANSACTIONS)[1](drawing) })],
-  compact: [1, (drawing) => ({ type: "compact", revision: drawRevision(drawing) })],
+  put: [12, (context) => ({ type: "put", request: randomPut(context) })],
+  increment: [8, (context) => ({ type: "increment", request: randomIncrement(context) })],
+  "delete-range": [4, (context) => ({ type: "delete-range", request: randomDelete(context) })],
+  txn: [20, (context) => ({ type: "txn", request: pickWeighted(context.prng, TRANSACTIONS)[1](context) })],
+  compact: [1, (context) => ({ type: "compact", revision: randomRevision(context) })],
   "lease-grant": [
     4,
-    (drawing) => ({
+    (context) => ({
       type: "lease-grant",
-      id: drawLeaseId(drawing),
-      ttlSeconds: drawing.prng.integer({ from: 0, to: 4 }),
+      id: randomLeaseId(context),
+      ttlSeconds: context.prng.integer({ from: 0, to: 4 }),
     }),
   ],
   "lease-revoke": [
     3,
-    (drawing) => ({
+    (context) => ({
       type: "lease-revoke",
-      id: drawLease(drawing),
-      ...(drawing.prng.chance(0.3) && { barMs: drawing.prng.integer({ from: 0, to: 2000 }) }),
+      id: pickLease(context),
+      ...(context.prng.chance(0.3) && { barMs: context.prng.integer({ from: 0, to: 2000 }) }),
     }),
   ],
-  "member-add": [0.5, drawAddition],
+  "member-add": [0.5, randomMemberAdd],
   "member-remove": [
     0.5,
-    (drawing) => ({ type: "member-remove", id: drawing.replica.members().length > 3 ? drawMember(drawing) : STRANGER }),
+    (context) => ({
+      type: "member-remove",
+      id: context.replica.members().length > 3 ? pickMemberId(context) : UNKNOWN_MEMBER_ID,
+    }),
   ],
-  "member-promote": [0.5, (drawing) => ({ type: "member-promote", id: drawMember(drawing) })],
-  "member-update": [1, drawUpdate],
+  "member-promote": [0.5, (context) => ({ type: "member-promote", id: pickMemberId(context) })],
+  "member-update": [1, randomMemberUpdate],
   alarm: [
     0,
-    (drawing) => {
-      const alarm = { memberId: drawMember(drawing), type: drawing.prng.pick(namesOf(ALARM_TYPES)) };
-      return { type: "alarm", action: drawing.prng.chance(0.85) ? "activate" : "deactivate", alarm };
+    (context) => {
+      const alarm = { memberId: pickMemberId(context), type: context.prng.pick(namesOf(ALARM_TYPES)) };
+      return { type: "alarm", action: context.prng.chance(0.85) ? "activate" : "deactivate", alarm };
     },
   ],
-  auth: [0, (drawing) => ({ type: "auth", change: weighted(drawing.prng, Object.values(AUTH_CHANGES))[1](drawing) })],
+  auth: [
+    0,
+    (context) => ({ type: "auth", change: pickWeighted(context.prng, Object.values(AUTH_CHANGES))[1](context) }),
+  ],
   "lease-checkpoint": "proposed by replicas",
   "lease-expire": "proposed by replicas",
   "member-publish": "proposed by replicas",
@@ -87,51 +95,51 @@ export const COMMANDS: {
   "cluster-version": "proposed by replicas",
 };
 
-export const QUERIES: { readonly [Type in Query["type"]]: Draw<Type> } = {
-  range: [18, (drawing) => ({ type: "range", request: drawRange(drawing), ...drawConsistency(drawing) })],
+export const QUERIES: { readonly [Type in Query["type"]]: WeightedGenerator<Type> } = {
+  range: [18, (context) => ({ type: "range", request: randomRange(context), ...randomConsistency(context) })],
   "range-stream": [
     4,
-    (drawing) => {
-      const pace = { everyMs: drawing.prng.pick([20, 300]), isReleased: drawing.prng.chance(0.3) };
-      return { type: "range-stream", request: drawRange(drawing), ...pace, ...drawConsistency(drawing) };
+    (context) => {
+      const pace = { everyMs: context.prng.pick([20, 300]), isReleased: context.prng.chance(0.3) };
+      return { type: "range-stream", request: randomRange(context), ...pace, ...randomConsistency(context) };
     },
   ],
   "read-txn": [
     9,
-    (drawing) => ({
+    (context) => ({
       type: "read-txn",
-      request: drawTxn(drawing, { depth: 1, isReadOnly: true }),
-      ...drawConsistency(drawing),
+      request: randomTxn(context, { depth: 1, isReadOnly: true }),
+      ...randomConsistency(context),
     }),
   ],
-  "hash-kv": [1, (drawing) => ({ type: "hash-kv", revision: drawRevision(drawing), isSerializable: true })],
-  "lease-list": [2, (drawing) => ({ type: "lease-list", ...drawConsistency(drawing) })],
-  "lease-keep-alive": [2, (drawing) => ({ type: "lease-keep-alive", id: drawLease(drawing) })],
+  "hash-kv": [1, (context) => ({ type: "hash-kv", revision: randomRevision(context), isSerializable: true })],
+  "lease-list": [2, (context) => ({ type: "lease-list", ...randomConsistency(context) })],
+  "lease-keep-alive": [2, (context) => ({ type: "lease-keep-alive", id: pickLease(context) })],
   "lease-time-to-live": [
     4,
-    (drawing) => {
-      const granted = drawing.replica.watchable.store.leases().map(({ id }) => id.toString(16));
-      return { type: "lease-time-to-live", id: drawing.prng.pick([drawLease(drawing), ...granted.sort()]) };
+    (context) => {
+      const granted = context.replica.watchable.store.leases().map(({ id }) => id.toString(16));
+      return { type: "lease-time-to-live", id: context.prng.pick([pickLease(context), ...granted.sort()]) };
     },
   ],
   watch: [
     8,
-    (drawing) => ({
+    (context) => ({
       type: "watch",
-      request: drawWatch(drawing),
-      forMs: drawing.prng.pick([300, 3000]),
+      request: randomWatch(context),
+      forMs: context.prng.pick([300, 3000]),
       isSerializable: true,
     }),
   ],
   backup: [0.3, () => ({ type: "backup", isSerializable: true })],
 };
 
-export function drawCall(drawing: CallGeneratorContext): Plain<MemberCall> {
-  const commands = Object.values(COMMANDS).filter((draw) => typeof draw !== "string");
-  return weighted(drawing.prng, [...commands, ...Object.values(QUERIES)])[1](drawing);
+export function randomCall(context: CallGeneratorContext): Plain<MemberCall> {
+  const commands = Object.values(COMMANDS).filter((entry) => typeof entry !== "string");
+  return pickWeighted(context.prng, [...commands, ...Object.values(QUERIES)])[1](context);
 }
 
-function weighted<Choice extends readonly [number, unknown]>(prng: Prng, choices: readonly Choice[]): Choice {
+function pickWeighted<Choice extends readonly [number, unknown]>(prng: Prng, choices: readonly Choice[]): Choice {
   let left = prng.float() * choices.reduce((sum, choice) => sum + choice[0], 0);
   for (const choice of choices) {
     left -= choice[0];
@@ -140,27 +148,27 @@ function weighted<Choice extends readonly [number, unknown]>(prng: Prng, choices
   return prng.pick(choices);
 }
 
-function drawConsistency({ prng }: GeneratorContext): { readonly isSerializable?: true } {
+function randomConsistency({ prng }: GeneratorContext): { readonly isSerializable?: true } {
   return prng.chance(0.6) ? { isSerializable: true } : {};
 }
 
-function drawMember({ prng, replica }: GeneratorContext): string {
-  return prng.pick([STRANGER, ...replica.members().map(({ id }) => id.toString(16))]);
+function pickMemberId({ prng, replica }: GeneratorContext): string {
+  return prng.pick([UNKNOWN_MEMBER_ID, ...replica.members().map(({ id }) => id.toString(16))]);
 }
 
 /** Adds a spare machine, or tries to re-add an initial member that is still present or recorded as removed. */
-function drawAddition({ prng, replica, spares }: CallGeneratorContext): Plain<MemberCall & { type: "member-add" }> {
+function randomMemberAdd({ prng, replica, spares }: CallGeneratorContext): Plain<MemberCall & { type: "member-add" }> {
   const isRemembered = replica.wasRemoved(0xa1n) || (replica.clusterVersion >= 2 && replica.voters().includes(0xa1n));
-  const id = isRemembered && prng.chance(0.5) ? "a1" : (spares[0] ?? STRANGER);
+  const id = isRemembered && prng.chance(0.5) ? "a1" : (spares[0] ?? UNKNOWN_MEMBER_ID);
   return { type: "member-add", id, peerUrls: [`http://added-${id}`], isLearner: prng.chance(0.5) };
 }
 
-function drawUpdate(drawing: GeneratorContext): Plain<MemberCall & { type: "member-update" }> {
-  const id = drawMember(drawing);
-  const moved = `http://moved-${id}:${drawing.prng.integer({ from: 1, to: 9 })}`;
+function randomMemberUpdate(context: GeneratorContext): Plain<MemberCall & { type: "member-update" }> {
+  const id = pickMemberId(context);
+  const moved = `http://moved-${id}:${context.prng.integer({ from: 1, to: 9 })}`;
   return {
     type: "member-update",
     id,
-    peerUrls: drawing.prng.chance(0.5) ? [moved] : [moved, ...attributesOf(id).peerUrls],
+    peerUrls: context.prng.chance(0.5) ? [moved] : [moved, ...attributesOf(id).peerUrls],
   };
 }

@@ -1,6 +1,6 @@
 // The queries that a member serves from its store, each compared with the model at the member's applied index.
-import { concatBytes, finish } from "../../../base/index.ts";
-import { AuthState, accessesOf, type Principal, readOf, restoreUsers } from "../../../db/auth/index.ts";
+import { concatBytes, runAllSteps } from "../../../base/index.ts";
+import { AuthState, accessesOf, type Principal, readAccessOf, restoreUsers } from "../../../db/auth/index.ts";
 import {
   BoltFile,
   type LeaseId,
@@ -19,7 +19,7 @@ import type { Query } from "./call.ts";
 import { CheckedStream } from "./checked-stream.ts";
 
 /** The member that a call has reached, and the caller. */
-export interface Asked {
+export interface CallContext {
   readonly member: SimulatedMember;
   readonly running: MemberIncarnation;
   readonly by: Principal | undefined;
@@ -39,34 +39,34 @@ export class Queries {
   }
 
   /** Returns false if the member can't serve the query now. Throws RuleBroken. */
-  serve(query: StoreQuery, asked: Asked): boolean {
-    const { member, running } = asked;
+  serve(query: StoreQuery, context: CallContext): boolean {
+    const { member, running } = context;
     const { appliedIndex: index, watchable } = running.replica;
     const { store } = watchable;
     const where = `${member.id}, ${query.type} at index ${index}`;
     if (store.phase === "replaced") return false;
-    this.#requireVerdict(query, asked, where);
+    this.#checkAuthorization(query, context, where);
     switch (query.type) {
       case "range":
         requireAnswer(where, store.range(query.request), this.#log.range(query.request, index));
         return true;
       case "range-stream":
-        this.#stream(query, asked, where);
+        this.#checkRangeStream(query, context, where);
         return true;
       case "read-txn": {
-        const found = finish(store.readTxn(query.request));
+        const found = runAllSteps(store.readTxn(query.request));
         const { result } = this.#log.storeAt(index).apply({ type: "txn", request: query.request });
         requireAnswer(where, "refused" in found ? found : { type: "txn", ...found }, result);
         return true;
       }
       case "hash-kv":
-        requireAnswer(where, finish(store.hashKv(query.revision)), this.#log.hashKv(query.revision, index));
+        requireAnswer(where, runAllSteps(store.hashKv(query.revision)), this.#log.hashKv(query.revision, index));
         return true;
       case "lease-list":
         this.#requireLeases(store, index, where);
         return true;
       case "watch": {
-        const stream = this.#streams.get(running) ?? new CheckedStream(this.#log, asked);
+        const stream = this.#streams.get(running) ?? new CheckedStream(this.#log, context);
         this.#streams.set(running, stream);
         stream.watch(query.request, query.forMs);
         return true;
@@ -82,7 +82,7 @@ export class Queries {
    * Compares the member's authorization decision with the model's. A denied query is still executed, so that its result
    * is checked too.
    */
-  #requireVerdict(query: StoreQuery, { running: { replica }, by }: Asked, where: string): void {
+  #checkAuthorization(query: StoreQuery, { running: { replica }, by }: CallContext, where: string): void {
     const { access } = this.#log.at(replica.appliedIndex);
     if (!("request" in query)) {
       requireAnswer(where, replica.auth.refusalUnlessRoot(by), refusalOf(access, by, "root"));
@@ -92,7 +92,7 @@ export class Queries {
       query.type === "read-txn"
         ? ({ type: "txn", request: query.request } as const)
         : ({ type: "range", request: query.request } as const);
-    const refused = replica.auth.refusalOf(by, read.type === "txn" ? accessesOf(read) : readOf(read.request));
+    const refused = replica.auth.refusalOf(by, read.type === "txn" ? accessesOf(read) : readAccessOf(read.request));
     requireAnswer(
       where,
       refused,
@@ -105,9 +105,9 @@ export class Queries {
   }
 
   /** Reads a range in chunks. Writes, compactions and snapshots between chunks must not change the result. */
-  #stream(
+  #checkRangeStream(
     { request, everyMs, isReleased }: Query & { type: "range-stream" },
-    { member, running }: Asked,
+    { member, running }: CallContext,
     where: string,
   ): void {
     const { store } = running.replica.watchable;
@@ -117,10 +117,10 @@ export class Queries {
       requireAnswer(where, cursor, expected);
       return;
     }
-    finish(cursor.prepare(new StepBudget()));
+    runAllSteps(cursor.prepare(new StepBudget()));
     if (isReleased) cursor.release();
     const kvs: StoredKeyValue[] = [];
-    const readOn = (): void => {
+    const readNextChunk = (): void => {
       const chunk = cursor.next({ keysMax: kvs.length < SLOW_KEYS ? 1 : 1000, bytesMax: Number.POSITIVE_INFINITY });
       let refused: "store-replaced" | "compacted" | undefined;
       if (store.phase === "replaced") refused = "store-replaced";
@@ -128,27 +128,27 @@ export class Queries {
       requireAnswer(where, "refused" in chunk ? chunk.refused : undefined, refused);
       if (!("refused" in chunk)) kvs.push(...chunk);
       if (refused === undefined && !cursor.isDone) {
-        member.later(running, everyMs, () => member.turn(readOn));
+        member.runAfter(running, everyMs, () => member.turn(readNextChunk));
         return;
       }
       cursor.release();
       const { revision, more, count } = cursor;
       if (refused === undefined) requireAnswer(where, { revision, kvs, more, count }, expected);
     };
-    readOn();
+    readNextChunk();
   }
 
   #requireLeases(store: Store, index: number, where: string): void {
     const { leases, revision } = this.#log.at(index).state;
-    const listed = (ids: LeaseId[], keysOf: (id: LeaseId) => readonly Uint8Array[]) =>
+    const listLeases = (ids: LeaseId[], keysOf: (id: LeaseId) => readonly Uint8Array[]) =>
       ids.sort((a, b) => Number(a - b)).map((id) => ({ id, keys: keysOf(id) }));
-    const expected = listed(
+    const expected = listLeases(
       leases.map(({ id }) => id),
       (id) => this.#log.history.keysOf(id, revision),
     );
     requireAnswer(
       where,
-      listed([...store.leaseIds()], (id) => store.leaseKeys(id)),
+      listLeases([...store.leaseIds()], (id) => store.leaseKeys(id)),
       expected,
     );
   }
@@ -156,21 +156,21 @@ export class Queries {
   #requireBackup(file: Uint8Array, index: number, where: string): void {
     const read = (at: number, length: number) => file.subarray(at, at + length);
     const engine = new MemoryEngine();
-    finish(restoreBackup(engine, read));
+    runAllSteps(restoreBackup(engine, read));
     const store = new Store(engine);
     const content = new BoltFile(read);
     restoreUsers(store, (bucket) => content.rows(bucket));
     const { state, access } = this.#log.at(index);
     requireState(where, store, state);
-    requireAnswer(where, finish(store.hashKv(0)), this.#log.hashKv(0, index));
+    requireAnswer(where, runAllSteps(store.hashKv(0)), this.#log.hashKv(0, index));
     requireAnswer(where, store.range(ALL_KEYS), this.#log.range(ALL_KEYS, index));
     this.#requireLeases(store, index, where);
     // A restore invalidates all tokens, so `since` is not compared.
-    const kept = ({ isEnabled, roles, users }: typeof access | AuthState) => ({
+    const restorableAuth = ({ isEnabled, roles, users }: typeof access | AuthState) => ({
       isEnabled,
       roles,
       users: users.map(({ since: _, ...user }) => user),
     });
-    requireAnswer(where, kept(new AuthState(store)), kept(access));
+    requireAnswer(where, restorableAuth(new AuthState(store)), restorableAuth(access));
   }
 }

@@ -25,7 +25,7 @@ export interface PendingOperation {
   /** The number of the replica that received the latest attempt. */
   target: number;
   /** The number of attempts without a response. Any of them may still take effect. */
-  open: number;
+  unansweredAttempts: number;
 }
 
 /** A client's interface to the rest of the simulation. */
@@ -78,18 +78,25 @@ export class SimulatedClient {
   /** Whether a write that began before `since` waits for this replica, and can't be retried at another. */
   isWritingAt(target: number, since: number): boolean {
     const pending = this.#pending;
-    return pending?.target === target && pending.invokedAt < since && !this.#isRepeatable(pending);
+    return pending?.target === target && pending.invokedAt < since && !this.#isRetryable(pending);
   }
 
   /** Starts an operation at a replica and returns true, unless one is pending. */
   invoke(request: OperationRequest, target: number): boolean {
     if (this.#pending !== undefined) return false;
     const seq = ++this.#seq;
-    const pending: PendingOperation = { seq, request, invokedAt: this.#queue.now, attempt: 0, target, open: 0 };
+    const pending: PendingOperation = {
+      seq,
+      request,
+      invokedAt: this.#queue.now,
+      attempt: 0,
+      target,
+      unansweredAttempts: 0,
+    };
     this.#pending = pending;
     this.#port.invoked(this, pending);
-    this.#giveUpLater(pending);
-    this.#ask(pending);
+    this.#scheduleTimeout(pending);
+    this.#sendAttempt(pending);
     return true;
   }
 
@@ -105,7 +112,7 @@ export class SimulatedClient {
       this.#finish(pending, { type: "answered", answer });
       return;
     }
-    pending.open--;
+    pending.unansweredAttempts--;
     if (attempt !== pending.attempt) return;
     const hinted = answer.leader === undefined ? undefined : this.#port.numberOf(answer.leader);
     const { attemptMs, connections } = this.#settings;
@@ -116,17 +123,18 @@ export class SimulatedClient {
   /** Called when a replica crashes. A write pending there gets an unknown outcome, unless a response is in flight. */
   disconnect(target: number): void {
     const pending = this.#pending;
-    if (pending?.target !== target || pending.open === 0 || this.#isRepeatable(pending)) return;
+    if (pending?.target !== target || pending.unansweredAttempts === 0 || this.#isRetryable(pending)) return;
     const { attempt } = pending;
     this.#queue.after(this.#settings.attemptMs, () => {
-      if (this.#pending === pending && pending.attempt === attempt && pending.open > 0) this.#giveUp(pending);
+      if (this.#pending === pending && pending.attempt === attempt && pending.unansweredAttempts > 0)
+        this.#giveUp(pending);
     });
   }
 
   /** Lowers the timeout to at most `ms`, for the pending operation and all later operations. */
   shortenTimeout(ms: number): void {
     this.#giveUpMs = Math.min(ms, this.#giveUpMs);
-    if (this.#pending !== undefined) this.#giveUpLater(this.#pending);
+    if (this.#pending !== undefined) this.#scheduleTimeout(this.#pending);
   }
 
   /** Gives up the pending operation at the end of the run. */
@@ -134,19 +142,19 @@ export class SimulatedClient {
     if (this.#pending !== undefined) this.#giveUp(this.#pending);
   }
 
-  #ask(pending: PendingOperation): void {
+  #sendAttempt(pending: PendingOperation): void {
     const { seq, request, target } = pending;
     const attempt = ++pending.attempt;
-    pending.open++;
+    pending.unansweredAttempts++;
     this.#port.send({ type: "ClientRequest", client: this.number, seq, attempt, request }, target);
-    if (!this.#isRepeatable(pending)) return;
+    if (!this.#isRetryable(pending)) return;
     // Exponential backoff: eager retries would fill the log with duplicates.
     const { attemptMs, connections } = this.#settings;
-    const doublings = connections === true ? Math.min(pending.open - 1, 2) : Math.min(attempt - 1, 4);
+    const doublings = connections === true ? Math.min(pending.unansweredAttempts - 1, 2) : Math.min(attempt - 1, 4);
     this.#retry(pending, { after: attemptMs * 2 ** doublings, target: this.#port.replicaAfter(target) });
   }
 
-  #isRepeatable({ request }: PendingOperation): boolean {
+  #isRetryable({ request }: PendingOperation): boolean {
     return request.kind === "get" || this.#repeatsWrites;
   }
 
@@ -155,11 +163,11 @@ export class SimulatedClient {
     this.#queue.after(after, () => {
       if (this.#pending !== pending || pending.attempt !== attempt) return;
       pending.target = target;
-      this.#ask(pending);
+      this.#sendAttempt(pending);
     });
   }
 
-  #giveUpLater(pending: PendingOperation): void {
+  #scheduleTimeout(pending: PendingOperation): void {
     this.#queue.after(this.#giveUpMs, () => {
       if (this.#pending === pending) this.#giveUp(pending);
     });
@@ -167,7 +175,7 @@ export class SimulatedClient {
 
   #giveUp(pending: PendingOperation): void {
     this.answeredBy = undefined;
-    this.#finish(pending, pending.open <= 0 ? { type: "failed" } : { type: "unknown" });
+    this.#finish(pending, pending.unansweredAttempts <= 0 ? { type: "failed" } : { type: "unknown" });
   }
 
   #finish(pending: PendingOperation, outcome: OperationOutcome): void {

@@ -13,7 +13,7 @@ import type { CoverageCounter } from "../coverage.ts";
 import type { EventQueue } from "../event-queue.ts";
 import type { OperationRequest } from "../faults/decisions.ts";
 import {
-  acknowledgedIsCommitted,
+  checkWriteCommitted,
   type OperationFacts,
   type OperationTable,
   tookEffectAt,
@@ -43,7 +43,7 @@ export class History implements ClientHistory {
   readonly operations: ClientOperation[] = [];
   readonly refused: string[] = [];
   /** The ground truth about each operation. */
-  readonly #factsOf = new Map<ClientOperation, OperationFacts>();
+  readonly #factsByOperation = new Map<ClientOperation, OperationFacts>();
   readonly #queue: EventQueue;
   readonly #coverage: CoverageCounter;
   readonly #operationTable: OperationTable;
@@ -62,7 +62,7 @@ export class History implements ClientHistory {
   }
 
   invoked({ number }: SimulatedClient, { seq }: PendingOperation): void {
-    this.#coverage.note("operations begun");
+    this.#coverage.increment("operations begun");
     this.#operationTable.begin(number, seq, this.#truth.committed.length);
   }
 
@@ -71,30 +71,30 @@ export class History implements ClientHistory {
     { seq, request, invokedAt }: PendingOperation,
     outcome: OperationOutcome,
   ): void {
-    const session = this.#operationTable.of(number, seq);
+    const facts = this.#operationTable.get(number, seq);
     if (outcome.type === "failed") {
-      this.#coverage.note("operations that failed for certain");
-      session.failed = true;
+      this.#coverage.increment("operations that failed for certain");
+      facts.failed = true;
       if (request.value !== undefined) this.refused.push(request.value);
       return;
     }
     const returned = outcome.type === "answered" ? { at: this.#queue.now, output: outcome.answer } : undefined;
     const operation: ClientOperation = { process: name, input: request, invokedAt, returned };
     this.operations.push(operation);
-    this.#factsOf.set(operation, session);
-    if (returned?.output.type === "value") session.committedAt = returned.output.index;
-    this.#coverage.note(returned === undefined ? "operations of unknown outcome" : "operations answered");
+    this.#factsByOperation.set(operation, facts);
+    if (returned?.output.type === "value") facts.committedAt = returned.output.index;
+    this.#coverage.increment(returned === undefined ? "operations of unknown outcome" : "operations answered");
     if (returned === undefined || request.kind === "get") return;
-    acknowledgedIsCommitted(this.#truth, session, `${describeRequest(request)} of ${name}`);
+    checkWriteCommitted(this.#truth, facts, `${describeRequest(request)} of ${name}`);
   }
 
   /** Throws RuleBroken if the history is not linearizable. */
-  judge(): void {
+  check(): void {
     const decided = checkLinearizable(this.operations, (operation) => {
-      const session = this.#factsOf.get(operation);
-      return session && tookEffectAt(session, operation.input.kind);
+      const facts = this.#factsByOperation.get(operation);
+      return facts && tookEffectAt(facts, operation.input.kind);
     });
-    this.#coverage.note(decided ? "histories linearizable" : "histories too hard to check");
+    this.#coverage.increment(decided ? "histories linearizable" : "histories too hard to check");
   }
 }
 
@@ -107,14 +107,14 @@ const MODEL: Model<OperationRequest, ClientAnswer> = {
 };
 
 /**
- * Throws RuleBroken if a history is not linearizable. Returns false if the check ran out of steps. `placeOf` gives the
- * log index at which an operation took effect. It is only a hint, which the checker verifies.
+ * Throws RuleBroken if a history is not linearizable. Returns false if the check ran out of steps. `logIndexOf` gives
+ * the log index at which an operation took effect. It is only a hint, which the checker verifies.
  */
 export function checkLinearizable(
   history: readonly ClientOperation[],
-  placeOf: (operation: ClientOperation) => LogIndex | undefined = () => undefined,
+  logIndexOf: (operation: ClientOperation) => LogIndex | undefined = () => undefined,
 ): boolean {
-  const result = checkHistory({ model: MODEL, history, stepsMax: STEPS_MAX, placeOf });
+  const result = checkHistory({ model: MODEL, history, stepsMax: STEPS_MAX, placeOf: logIndexOf });
   if (result.verdict === "not-linearizable") {
     const detail = result.violations.map(({ explanation }) => explanation).join("\n");
     throw new RuleBroken("linearizability", "L1 linearizable history", detail);

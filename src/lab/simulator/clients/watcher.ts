@@ -12,7 +12,7 @@ import type {
 import type { CoverageCounter } from "../coverage.ts";
 import type { MemberIncarnation, SimulatedMember } from "../database/member.ts";
 import { violated } from "../invariants/ground-truth.ts";
-import { ALL_KEYS, isSameKv, type Ledger, lineOfKv } from "../invariants/ledger.ts";
+import { ALL_KEYS, formatKv, isSameKv, type Ledger } from "../invariants/ledger.ts";
 import type { Environment } from "../machine/machine.ts";
 
 /** An event formatted as one line: its revision, its type and all key-value fields. */
@@ -33,13 +33,13 @@ export class SimulatedWatcher {
   readonly #traceObservation: Environment["traceObservation"];
   readonly #events: EventLine[] = [];
   /** Events with their previous versions. They are checked at the end, because the ledger may not know them yet. */
-  readonly #previous: { readonly event: WatcherEvent; readonly isGone: boolean }[] = [];
-  #next = 2;
+  readonly #prevKvChecks: { readonly event: WatcherEvent; readonly isGone: boolean }[] = [];
+  #nextRevision = 2;
   /** The revision ranges that were compacted before the watcher received them. */
   readonly #gaps: { readonly from: number; readonly to: number }[] = [];
   #stream: WatchStream | undefined;
   /** The store with which the watcher is synced. Cleared when the stream's buffer fills up. */
-  #keptUpWith: Store | undefined;
+  #syncedStore: Store | undefined;
   #member: SimulatedMember | undefined;
   #process: MemberIncarnation | undefined;
 
@@ -66,56 +66,59 @@ export class SimulatedWatcher {
 
   /** Returns whether all events up to `revision` have arrived. With a small stream buffer, that takes several polls. */
   hasSeen(revision: number): boolean {
-    return this.#next > revision;
+    return this.#nextRevision > revision;
   }
 
   /** Resumes at this member, if it is running. */
   open(member: SimulatedMember): void {
     const { running } = member;
     if (running === undefined) return;
-    if (this.#process !== undefined) this.#coverage.note("watcher resumed at another member");
+    if (this.#process !== undefined) this.#coverage.increment("watcher resumed at another member");
     this.#stream?.close();
-    this.#keptUpWith = undefined;
+    this.#syncedStore = undefined;
     this.#member = member;
     this.#process = running;
     this.#stream = running.replica.watchable.openStream();
-    this.#stream.watch({ ...this.#request, startRevision: this.#next });
+    this.#stream.watch({ ...this.#request, startRevision: this.#nextRevision });
   }
 
   /** Consumes the pending responses. */
-  take(): void {
+  poll(): void {
     const [stream, running] = [this.#stream, this.#process];
     if (stream === undefined || running === undefined || !this.isConnected) return;
     const { store } = running.replica.watchable;
     // Requested first: a progress notification must follow all events that it covers.
-    if (stream.progress()) this.#keptUpWith = store;
-    if (!stream.writable) this.#keptUpWith = undefined;
+    if (stream.progress()) this.#syncedStore = store;
+    if (!stream.writable) this.#syncedStore = undefined;
     const { compactRevision } = store;
     for (const response of stream.take()) {
       if (response.type === "compacted") {
-        if (this.#keptUpWith === store)
-          violated("compaction ends no watcher that keeps up", `${this.#name} was cancelled at revision ${this.#next}`);
-        this.#skip(response.compactRevision);
+        if (this.#syncedStore === store)
+          violated(
+            "compaction ends no watcher that keeps up",
+            `${this.#name} was cancelled at revision ${this.#nextRevision}`,
+          );
+        this.#skipCompacted(response.compactRevision);
         return;
       }
-      if (response.revision < this.#next - (response.type === "progress" ? 1 : 0)) {
-        missed(
-          `the watcher got ${response.type} at revision ${response.revision}, but expected ${this.#next} or later`,
+      if (response.revision < this.#nextRevision - (response.type === "progress" ? 1 : 0)) {
+        throwWatchViolation(
+          `the watcher got ${response.type} at revision ${response.revision}, but expected ${this.#nextRevision} or later`,
         );
       }
       // Resuming after this revision must miss nothing.
-      this.#next = response.revision + 1;
+      this.#nextRevision = response.revision + 1;
       if (response.type === "progress") {
-        this.#coverage.note("progress of a watcher");
+        this.#coverage.increment("progress of a watcher");
         continue;
       }
-      this.#coverage.note("event watched", response.events.length);
+      this.#coverage.increment("event watched", response.events.length);
       if (this.#member !== undefined)
-        this.#traceObservation(this.#member, () => `${this.#name} sees ${textOf(response.events)}`);
+        this.#traceObservation(this.#member, () => `${this.#name} sees ${describeEvents(response.events)}`);
       for (const event of response.events) {
-        this.#events.push(line(response.revision, event.type, event.kv));
+        this.#events.push(formatEvent(response.revision, event.type, event.kv));
         const isGone = event.kv.modRevision - 1 < compactRevision;
-        if (this.#request.prevKv === true) this.#previous.push({ event, isGone });
+        if (this.#request.prevKv === true) this.#prevKvChecks.push({ event, isGone });
       }
     }
   }
@@ -124,24 +127,26 @@ export class SimulatedWatcher {
    * Checks that the watcher received every matching, uncompacted event once and in order, with the correct previous
    * version. Throws RuleBroken.
    */
-  judge(): void {
+  checkEvents(): void {
     const expected: EventLine[] = [];
-    for (let revision = 2; revision < this.#ledger.next; revision++) {
+    for (let revision = 2; revision < this.#ledger.nextRevision; revision++) {
       if (this.#gaps.some(({ from, to }) => from <= revision && revision < to)) continue;
       for (const event of this.#ledger.at(revision)) {
-        if (this.#wants(event)) expected.push(line(revision, event.type, event.kv));
+        if (this.#matches(event)) expected.push(formatEvent(revision, event.type, event.kv));
       }
     }
-    const wrong = expected.findIndex((event, at) => event !== this.#events[at]);
-    if (wrong >= 0)
-      missed(`expected the watch event "${expected[wrong]}", but got "${this.#events[wrong] ?? "nothing"}"`);
+    const mismatchIndex = expected.findIndex((event, at) => event !== this.#events[at]);
+    if (mismatchIndex >= 0)
+      throwWatchViolation(
+        `expected the watch event "${expected[mismatchIndex]}", but got "${this.#events[mismatchIndex] ?? "nothing"}"`,
+      );
     if (this.#events.length > expected.length) {
-      missed(`the watcher received "${this.#events[expected.length]}", which never happened`);
+      throwWatchViolation(`the watcher received "${this.#events[expected.length]}", which never happened`);
     }
-    for (const each of this.#previous) this.#requirePrevious(each);
+    for (const each of this.#prevKvChecks) this.#requirePrevious(each);
   }
 
-  #wants({ type, kv }: KeyEvent): boolean {
+  #matches({ type, kv }: KeyEvent): boolean {
     const { noDelete = false, key, rangeEnd } = this.#request;
     return !(noDelete && type === "delete") && (rangeEnd !== undefined || decodeText(kv.key) === decodeText(key));
   }
@@ -158,22 +163,23 @@ export class SimulatedWatcher {
     const before = isCreated ? undefined : this.#ledger.versionOf(decodeText(kv.key), kv.modRevision - 1);
     if (prevKv === undefined ? before === undefined || isGone : before !== undefined && isSameKv(before, prevKv))
       return;
-    const [expected, found] = [before, prevKv].map((version) => version && lineOfKv(version));
-    const detail = `the event for ${lineOfKv(kv)} has prevKv ${found ?? "none"}, expected ${expected ?? "none"}`;
+    const [expected, found] = [before, prevKv].map((version) => version && formatKv(version));
+    const detail = `the event for ${formatKv(kv)} has prevKv ${found ?? "none"}, expected ${expected ?? "none"}`;
     violated("a watcher is told the version before", detail);
   }
 
   /** The next revision was compacted: records the gap, and resumes at the oldest one left. */
-  #skip(compactRevision: number): void {
-    if (compactRevision <= this.#next) missed("the watch was cancelled although its next revision was not compacted");
-    this.#coverage.note("watcher ended by compaction");
-    this.#gaps.push({ from: this.#next, to: compactRevision });
-    this.#next = compactRevision;
-    this.#stream?.watch({ ...this.#request, startRevision: this.#next });
+  #skipCompacted(compactRevision: number): void {
+    if (compactRevision <= this.#nextRevision)
+      throwWatchViolation("the watch was cancelled although its next revision was not compacted");
+    this.#coverage.increment("watcher ended by compaction");
+    this.#gaps.push({ from: this.#nextRevision, to: compactRevision });
+    this.#nextRevision = compactRevision;
+    this.#stream?.watch({ ...this.#request, startRevision: this.#nextRevision });
   }
 }
 
-function textOf(events: readonly WatcherEvent[]): string {
+function describeEvents(events: readonly WatcherEvent[]): string {
   return events
     .map(({ type, kv }) =>
       type === "put" ? `${decodeText(kv.key)}=${decodeText(kv.value)}` : `no ${decodeText(kv.key)}`,
@@ -181,10 +187,10 @@ function textOf(events: readonly WatcherEvent[]): string {
     .join(", ");
 }
 
-function missed(what: string): never {
+function throwWatchViolation(what: string): never {
   violated("a watcher sees everything, once and in order", what);
 }
 
-function line(revision: number, type: string, kv: StoredKeyValue): EventLine {
-  return `${revision} ${type} ${lineOfKv(kv)}`;
+function formatEvent(revision: number, type: string, kv: StoredKeyValue): EventLine {
+  return `${revision} ${type} ${formatKv(kv)}`;
 }

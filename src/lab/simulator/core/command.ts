@@ -38,10 +38,10 @@ export function encodeCommand({ client, seq, kind, key, value, expected }: CoreC
 }
 
 /** The simulated replicas share their entries' arrays, so most commands are decoded only once. */
-const decoded = new WeakMap<Uint8Array, CoreCommand>();
+const decodeCache = new WeakMap<Uint8Array, CoreCommand>();
 
 export function decodeCommand(bytes: Uint8Array): CoreCommand {
-  const known = decoded.get(bytes);
+  const known = decodeCache.get(bytes);
   if (known !== undefined) return known;
   const text = decodeAscii(bytes.subarray(HEADER_BYTES));
   const kind = KINDS[bytes[4] ?? 0] ?? "put";
@@ -54,6 +54,6 @@ export function decodeCommand(bytes: Uint8Array): CoreCommand {
     value: text.slice(0, end),
     expected: text.slice(end + 1),
   };
-  decoded.set(bytes, command);
+  decodeCache.set(bytes, command);
   return command;
 }

@@ -2,7 +2,7 @@
 
 import { type Batch, type Recovered, Wal, type Work } from "../../../db/wal/index.ts";
 import type { Snapshot } from "../../../raft/index.ts";
-import { type CrashDamage, type CrashFate, MachineDisk } from "../machine/machine-disk.ts";
+import { type CrashDamage, type CrashOptions, MachineDisk } from "../machine/machine-disk.ts";
 
 const IDENTITY = { clusterId: 1n, memberId: 1n };
 /** Small, so that a run creates many segments. */
@@ -50,8 +50,8 @@ export class CoreLog {
   }
 
   /** Applies a process crash or a power loss to the disk. */
-  crash(fate: CrashFate): CrashDamage {
-    return this.#disk.crash(fate);
+  crash(options: CrashOptions): CrashDamage {
+    return this.#disk.crash(options);
   }
 
   /** Erases the disk. */

@@ -10,7 +10,7 @@ export interface CoreProcess extends Process {
   writing: boolean;
   store: KeyValueStore;
   appliedTerm: Term;
-  handOutPlanned: boolean;
+  isReadyScheduled: boolean;
   compactionWanted: boolean;
 }
 

@@ -8,7 +8,7 @@ import type { ClientRequest } from "../clients/client-messages.ts";
 import { WatchedNode } from "../invariants/watched-node.ts";
 import { observeNode } from "../invariants/watched-replica.ts";
 import { type Environment, type MachineIdentity, SimulatedMachine } from "../machine/machine.ts";
-import type { CrashDamage, CrashFate } from "../machine/machine-disk.ts";
+import type { CrashDamage, CrashOptions } from "../machine/machine-disk.ts";
 import { CoreLog } from "./core-log.ts";
 import type { CoreProcess } from "./core-process.ts";
 import type { CoreService } from "./core-service.ts";
@@ -31,10 +31,10 @@ export class CoreReplica extends SimulatedMachine<CoreProcess> {
 
   constructor(
     world: Environment,
-    place: MachineIdentity,
+    identity: MachineIdentity,
     { service, listener }: { service: CoreService; listener: StateMachineListener },
   ) {
-    super(world, place);
+    super(world, identity);
     this.#service = service;
     this.#listener = listener;
     this.#pipeline = new CorePipeline(this, { world, listener, log: this.#log });
@@ -54,10 +54,10 @@ export class CoreReplica extends SimulatedMachine<CoreProcess> {
 
   protected boot(seed: string): { readonly running: CoreProcess; readonly recovered: Recovered } {
     const recovered = this.#log.open();
-    this.noteRecovered(recovered);
+    this.recordRecovered(recovered);
     const { hardState, snapshot, entries } = recovered;
     const state = this.#stateFor(snapshot);
-    const past = {
+    const initialState = {
       membership: this.membership,
       ...(hardState && { hardState }),
       ...(snapshot && { snapshot }),
@@ -65,21 +65,21 @@ export class CoreReplica extends SimulatedMachine<CoreProcess> {
       lastApplied: state.appliedIndex,
     };
     const options = { ...this.world.settings.raft, id: this.id, seed, logger };
-    const node = new WatchedNode(this.nodeListener, options, past, this.clock);
+    const node = new WatchedNode(this.nodeListener, options, initialState, this.clock);
     const running = {
       ...observeNode(node, this.durable, state.appliedIndex),
       pendingReadys: [],
       writing: false,
       ...state,
-      handOutPlanned: false,
+      isReadyScheduled: false,
       compactionWanted: false,
     };
     if (snapshot !== undefined) this.#listener.restored(this, running, snapshot);
     return { running, recovered };
   }
 
-  protected shutDown(fate: CrashFate): CrashDamage {
-    return this.#log.crash(fate);
+  protected shutDown(options: CrashOptions): CrashDamage {
+    return this.#log.crash(options);
   }
 
   protected loseDisk(): void {
@@ -95,8 +95,8 @@ export class CoreReplica extends SimulatedMachine<CoreProcess> {
     return Math.max(due + this.tickMs, this.clock + 0.1 * this.tickMs);
   }
 
-  protected settle(running: CoreProcess): void {
-    this.#pipeline.planHandOut(running);
+  protected processEffects(running: CoreProcess): void {
+    this.#pipeline.scheduleReady(running);
   }
 
   /** The initial state machine: the previous one if it survives crashes, or else the snapshot's. */

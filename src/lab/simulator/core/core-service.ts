@@ -8,7 +8,7 @@ import type { CoreMachine, CoreProcess } from "./core-process.ts";
 import type { WriteResult } from "./key-value-store.ts";
 
 /** The pending requests of one process. */
-class Waiting {
+class PendingRequests {
   /** The pending writes by log index, each with the term in which it was proposed. */
   readonly writes = new Map<number, { readonly term: Term; readonly request: ClientRequest }>();
   readonly reads = new Map<string, ClientRequest>();
@@ -16,7 +16,7 @@ class Waiting {
 
 export class CoreService {
   readonly #world: Environment;
-  readonly #waiting = new WeakMap<CoreProcess, Waiting>();
+  readonly #waiting = new WeakMap<CoreProcess, PendingRequests>();
 
   constructor(world: Environment) {
     this.#world = world;
@@ -30,7 +30,7 @@ export class CoreService {
 
   /** Responds to the write that waits for an applied entry, if there is one. */
   applied(replica: CoreMachine, running: CoreProcess, entry: Entry, result: WriteResult | undefined): void {
-    const { writes } = this.#waitingAt(running);
+    const { writes } = this.#pendingRequestsOf(running);
     if (writes.size === 0) return;
     const waiting = writes.get(entry.index);
     if (waiting === undefined) return;
@@ -43,7 +43,7 @@ export class CoreService {
 
   /** Serves a read whose read index has been applied, and returns its request. */
   readable(replica: CoreMachine, running: CoreProcess, { context }: ReadState): ClientRequest | undefined {
-    const { reads } = this.#waitingAt(running);
+    const { reads } = this.#pendingRequestsOf(running);
     const request = reads.get(context);
     if (request === undefined) return undefined;
     reads.delete(context);
@@ -61,10 +61,10 @@ export class CoreService {
       const how = node.role === "leader" ? howAtLeader : "forwarded by followers";
       const result = node.readIndex(context, replica.clock);
       if (result.accepted) {
-        coverage.note(`reads ${how}`);
-        this.#waitingAt(running).reads.set(context, message);
+        coverage.increment(`reads ${how}`);
+        this.#pendingRequestsOf(running).reads.set(context, message);
       } else {
-        coverage.note("reads refused");
+        coverage.increment("reads refused");
         this.#refuse(replica, message, result.leader);
       }
     });
@@ -78,9 +78,9 @@ export class CoreService {
       const command = encodeCommand({ client, seq, kind, key, value, expected });
       const result = running.node.propose(command, replica.clock);
       if (result.accepted) {
-        this.#waitingAt(running).writes.set(result.index, { term: result.term, request: message });
+        this.#pendingRequestsOf(running).writes.set(result.index, { term: result.term, request: message });
       } else {
-        if (result.reason === "too-many-uncommitted") this.#world.coverage.note("writes refused by limits");
+        if (result.reason === "too-many-uncommitted") this.#world.coverage.increment("writes refused by limits");
         this.#refuse(replica, message, result.leader);
       }
     });
@@ -94,10 +94,10 @@ export class CoreService {
     this.#world.respond(replica, { type: "ClientResponse", client, seq, attempt, answer });
   }
 
-  #waitingAt(running: CoreProcess): Waiting {
+  #pendingRequestsOf(running: CoreProcess): PendingRequests {
     const known = this.#waiting.get(running);
     if (known !== undefined) return known;
-    const waiting = new Waiting();
+    const waiting = new PendingRequests();
     this.#waiting.set(running, waiting);
     return waiting;
   }

@@ -4,7 +4,7 @@ import type { Entry, LogIndex, ReadState, Snapshot, Term } from "../../../raft/i
 import type { TraceEntry } from "../../trace/index.ts";
 import { operationIdOf } from "../clients/client-messages.ts";
 import { describeRequest } from "../clients/history.ts";
-import { noteCommand, readSeesCommitted, requireSameResult } from "../invariants/client-rules.ts";
+import { checkReadIsFresh, recordCommit, requireSameResult } from "../invariants/client-rules.ts";
 import type { Environment, MachineIdentity, SimulatedMachine } from "../machine/machine.ts";
 import { type StoreContents, type System, VALUES_MAX } from "../system.ts";
 import { decodeCommand } from "./command.ts";
@@ -13,7 +13,7 @@ import { CoreReplica } from "./core-replica.ts";
 import { CoreService } from "./core-service.ts";
 import type { WriteResult } from "./key-value-store.ts";
 import type { StateMachineListener } from "./ready-pipeline.ts";
-import { appliesInOrder, snapshotRoundTrips, statesAreEqual } from "./state-machine-rules.ts";
+import { checkApplyOrder, checkSnapshotRoundTrip, checkStatesEqual } from "./state-machine-rules.ts";
 
 export class CoreSystem implements System, StateMachineListener {
   readonly #world: Environment;
@@ -27,21 +27,21 @@ export class CoreSystem implements System, StateMachineListener {
     this.#service = new CoreService(world);
   }
 
-  createMachine(place: MachineIdentity): CoreReplica {
-    const replica = new CoreReplica(this.#world, place, { service: this.#service, listener: this });
+  createMachine(identity: MachineIdentity): CoreReplica {
+    const replica = new CoreReplica(this.#world, identity, { service: this.#service, listener: this });
     this.#replicas.push(replica);
     return replica;
   }
 
   committed(entry: Entry): void {
     const { operationTable, coverage } = this.#world;
-    if (entry.type === "command" && noteCommand(operationTable, decodeCommand(entry.command), entry.index)) {
-      coverage.note("operations committed twice, applied once");
+    if (entry.type === "command" && recordCommit(operationTable, decodeCommand(entry.command), entry.index)) {
+      coverage.increment("operations committed twice, applied once");
     }
   }
 
   sweep(): void {
-    for (const { id, running } of this.#replicas) if (running !== undefined) snapshotRoundTrips(id, running);
+    for (const { id, running } of this.#replicas) if (running !== undefined) checkSnapshotRoundTrip(id, running);
   }
 
   commandText(command: Uint8Array): Pick<TraceEntry, "text" | "key" | "operation"> {
@@ -68,19 +68,19 @@ export class CoreSystem implements System, StateMachineListener {
   }
 
   installed(replica: CoreReplica, running: CoreProcess, snapshot: Snapshot): void {
-    this.#world.coverage.note("snapshots installed");
+    this.#world.coverage.increment("snapshots installed");
     this.restored(replica, running, snapshot);
   }
 
   applied(replica: CoreReplica, running: CoreProcess, entry: Entry, result: WriteResult | undefined): void {
     const { index } = entry;
-    appliesInOrder(replica, running, index);
+    checkApplyOrder(replica, running, index);
     this.#checkState(replica, running, index);
     if (entry.type === "command" && result !== undefined) {
       const { operationTable } = this.#world;
       const command = decodeCommand(entry.command);
       requireSameResult(operationTable, { command, result, id: replica.id });
-      const isRepeated = (operationTable.of(command.client, command.seq).committedAt ?? index) < index;
+      const isRepeated = (operationTable.get(command.client, command.seq).committedAt ?? index) < index;
       if (isRepeated || result === "refused" || result === "old") this.#ineffective.set(index, entry.term);
     }
     this.#world.applied(replica, index, running.store.hash);
@@ -88,14 +88,14 @@ export class CoreSystem implements System, StateMachineListener {
   }
 
   readable(replica: CoreReplica, running: CoreProcess, read: ReadState): void {
-    const asked = this.#service.readable(replica, running, read);
-    if (asked === undefined) return;
-    const session = this.#world.operationTable.of(asked.client, asked.seq);
-    const what = `${describeRequest(asked.request)} of c${asked.client + 1}`;
-    readSeesCommitted(session, { id: replica.id, what, index: running.appliedIndex });
+    const message = this.#service.readable(replica, running, read);
+    if (message === undefined) return;
+    const facts = this.#world.operationTable.get(message.client, message.seq);
+    const what = `${describeRequest(message.request)} of c${message.client + 1}`;
+    checkReadIsFresh(facts, { id: replica.id, what, index: running.appliedIndex });
   }
 
   #checkState(replica: CoreReplica, running: CoreProcess, index: LogIndex): void {
-    statesAreEqual(this.#world.invariants.truth, replica, index, running.store.hash);
+    checkStatesEqual(this.#world.invariants.truth, replica, index, running.store.hash);
   }
 }

@@ -67,7 +67,7 @@ export class KeyValueStore {
     }
     for (const line of sessions.split("\n").filter((each) => each !== "")) {
       const [client, seq, result] = line.split("#");
-      store.#setSession(Number(client), { seq: Number(seq), result: resultOf(result) });
+      store.#setSession(Number(client), { seq: Number(seq), result: parseResult(result) });
     }
     return store;
   }
@@ -116,6 +116,6 @@ function hashOfSession(client: number, { seq, result }: Session): number {
   return mix(mix(mix(HASH_START, 0x5e55 + client), seq), RESULTS.indexOf(result));
 }
 
-function resultOf(text: string | undefined): WriteResult {
+function parseResult(text: string | undefined): WriteResult {
   return RESULTS.find((result) => result === text) ?? "old";
 }

@@ -39,29 +39,29 @@ export class CorePipeline {
   }
 
   /** Takes the next Ready, after `gatherMs` and only if the pipeline is not full. */
-  planHandOut(running: CoreProcess): void {
-    if (running.handOutPlanned || running.pendingReadys.length >= this.#world.settings.process.pipelineMax) return;
-    const gatherMs = this.#replica.isCalm ? 0 : this.#world.settings.process.gatherMs;
+  scheduleReady(running: CoreProcess): void {
+    if (running.isReadyScheduled || running.pendingReadys.length >= this.#world.settings.process.pipelineMax) return;
+    const gatherMs = this.#replica.isHealed ? 0 : this.#world.settings.process.gatherMs;
     if (gatherMs === 0) {
-      this.#handOut(running);
+      this.#takeReady(running);
       return;
     }
-    running.handOutPlanned = true;
-    this.#replica.later(running, gatherMs, () => {
-      running.handOutPlanned = false;
-      this.#handOut(running);
+    running.isReadyScheduled = true;
+    this.#replica.runAfter(running, gatherMs, () => {
+      running.isReadyScheduled = false;
+      this.#takeReady(running);
     });
   }
 
-  #handOut(running: CoreProcess): void {
+  #takeReady(running: CoreProcess): void {
     const { node } = running;
     if (this.#replica.running !== running || !node.hasReady()) return;
     const ready = node.ready();
     running.pendingReadys.push({ ready, stage: "handed" });
-    if (this.#replica.diesAt("before sending")) return;
+    if (this.#replica.crashesAt("before sending")) return;
     for (const message of ready.messages) this.#world.sent(this.#replica, message);
     this.#writeNext(running);
-    this.planHandOut(running);
+    this.scheduleReady(running);
   }
 
   /** Starts the next disk write, unless a write is in progress. */
@@ -73,18 +73,18 @@ export class CorePipeline {
       return;
     }
     const { ready } = next;
-    const nothing = ready.snapshot === undefined && ready.entries.length === 0 && ready.hardState === undefined;
-    if (nothing) {
-      this.#persisted(running, next);
+    const isEmpty = ready.snapshot === undefined && ready.entries.length === 0 && ready.hardState === undefined;
+    if (isEmpty) {
+      this.#onPersisted(running, next);
       return;
     }
     running.writing = true;
     this.#replica.durable.writing = [ready];
     this.#log.beginAppend(ready);
-    if (this.#replica.diesAt("before persisting")) return;
+    if (this.#replica.crashesAt("before persisting")) return;
     this.#sync(running, () => {
-      this.#world.invariants.persisted(this.#replica, [ready]);
-      this.#persisted(running, next);
+      this.#world.invariants.recordPersisted(this.#replica, [ready]);
+      this.#onPersisted(running, next);
     });
   }
 
@@ -92,26 +92,26 @@ export class CorePipeline {
   #sync(running: CoreProcess, done: () => void): void {
     const n = ++this.#counts.sync;
     const failure = this.#world.choices.syncError(this.#replica.number, n);
-    this.#replica.later(running, this.#replica.durationOf("sync", n), () => {
+    this.#replica.runAfter(running, this.#replica.durationOf("sync", n), () => {
       running.writing = false;
       // A planned sync failure is skipped if the fault phase has ended.
-      if (this.#log.finish({ fails: failure !== undefined && !this.#replica.isCalm })) {
+      if (this.#log.finish({ fails: failure !== undefined && !this.#replica.isHealed })) {
         done();
         this.#writeNext(running);
       } else this.#replica.crash("sync error", { downMs: 0, damage: undefined, ...failure, processOnly: true });
     });
   }
 
-  #persisted(running: CoreProcess, pending: PendingReady): void {
+  #onPersisted(running: CoreProcess, pending: PendingReady): void {
     pending.stage = "persisted";
     const { ready } = pending;
-    if (this.#replica.diesAt("after persisting")) return;
+    if (this.#replica.crashesAt("after persisting")) return;
     for (const message of ready.messagesAfterPersist) this.#world.sent(this.#replica, message);
     pending.stage = "sent";
-    if (this.#replica.diesAt("before applying")) return;
-    const nothing = ready.snapshot === undefined && ready.committedEntries.length === 0;
-    const ms = nothing ? 0 : this.#replica.durationOf("apply", ++this.#counts.apply);
-    this.#replica.later(running, ms, () => this.#applyNext(running));
+    if (this.#replica.crashesAt("before applying")) return;
+    const isEmpty = ready.snapshot === undefined && ready.committedEntries.length === 0;
+    const ms = isEmpty ? 0 : this.#replica.durationOf("apply", ++this.#counts.apply);
+    this.#replica.runAfter(running, ms, () => this.#applyNext(running));
     this.#writeNext(running);
   }
 
@@ -120,11 +120,11 @@ export class CorePipeline {
     assert(first?.stage === "sent", "Readys are applied in order, after they have been sent");
     const { ready } = first;
     this.#apply(running, ready);
-    if (this.#replica.diesAt("after applying")) return;
+    if (this.#replica.crashesAt("after applying")) return;
     running.pendingReadys.shift();
     running.node.advance(ready);
-    this.#wantCompaction(running);
-    this.planHandOut(running);
+    this.#requestCompactionIfDue(running);
+    this.scheduleReady(running);
     this.#writeNext(running);
   }
 
@@ -145,7 +145,7 @@ export class CorePipeline {
     for (const read of ready.readStates) this.#listener.readable(this.#replica, running, read);
   }
 
-  #wantCompaction(running: CoreProcess): void {
+  #requestCompactionIfDue(running: CoreProcess): void {
     const { snapshotEvery } = this.#world.settings.process;
     if (running.appliedIndex - this.#replica.durable.log.baseIndex >= snapshotEvery) running.compactionWanted = true;
   }
@@ -164,7 +164,7 @@ export class CorePipeline {
     };
     running.writing = true;
     this.#log.beginSnapshot(snapshot);
-    if (this.#replica.diesAt("before persisting")) return;
+    if (this.#replica.crashesAt("before persisting")) return;
     const { keepEntries } = this.#world.settings.process;
     this.#sync(running, () => node.compact({ index, state: snapshot.state, keepEntries }));
   }

@@ -7,14 +7,14 @@ import type { CoreProcess } from "./core-process.ts";
 import { KeyValueStore } from "./key-value-store.ts";
 
 /** R7: entries are applied in order, without a gap, once per incarnation. */
-export function appliesInOrder({ id }: WatchedReplica, { appliedIndex }: CoreProcess, index: LogIndex): void {
+export function checkApplyOrder({ id }: WatchedReplica, { appliedIndex }: CoreProcess, index: LogIndex): void {
   if (index !== appliedIndex + 1) {
     violated("R7 entries are applied in order", `${id} applied entry ${index} after entry ${appliedIndex}`);
   }
 }
 
 /** S2: all replicas have the same state at the same applied index. */
-export function statesAreEqual(
+export function checkStatesEqual(
   { committed }: GroundTruth,
   { id }: WatchedReplica,
   index: LogIndex,
@@ -33,7 +33,7 @@ export function statesAreEqual(
 }
 
 /** S7, S8: a snapshot restores the same state, and the incremental hash equals the recomputed one. */
-export function snapshotRoundTrips(id: string, { store }: CoreProcess): void {
+export function checkSnapshotRoundTrip(id: string, { store }: CoreProcess): void {
   if (KeyValueStore.decode(store.encode()).hash !== store.hash) {
     throw new RuleBroken(
       "state-hash",

@@ -47,7 +47,7 @@ export function checkCatchUp(
     return false;
   };
 
-  follower.excluded = true;
+  follower.staysFaulty = true;
   follower.crash("any time", { downMs: 0, damage: undefined, processOnly: true });
   const needsSnapshot = writeUntil(() => node.firstIndex > lastIndex + 1);
   world.restoreAll();
@@ -55,19 +55,19 @@ export function checkCatchUp(
 
   // The transfer lasts long enough for the next compaction to become due.
   follower.stall(["flush"], (snapshotCount + keepEntries) * intervalMs);
-  const stores = new Set([follower.running?.storeFrom]);
-  const snapshots = () => stores.size - 1;
+  const stores = new Set([follower.running?.storeBaseIndex]);
+  const snapshotsInstalled = () => stores.size - 1;
   const hasEnded = writeUntil(() => {
-    stores.add(follower.running?.storeFrom);
-    return snapshots() > 1 || (follower.running?.node.lastApplied ?? 0) >= node.commitIndex;
+    stores.add(follower.running?.storeBaseIndex);
+    return snapshotsInstalled() > 1 || (follower.running?.node.lastApplied ?? 0) >= node.commitIndex;
   });
   // A new leader may already have compacted the entries.
   if (isDeposed()) return;
-  if (!hasEnded || snapshots() > 1) {
-    const detail = `${follower.id} has installed ${snapshots()} snapshots, and its log ends at ${follower.running?.node.lastIndex} of ${node.lastIndex}`;
+  if (!hasEnded || snapshotsInstalled() > 1) {
+    const detail = `${follower.id} has installed ${snapshotsInstalled()} snapshots, and its log ends at ${follower.running?.node.lastIndex} of ${node.lastIndex}`;
     throw new RuleBroken("liveness", "a member catches up under writes", detail);
   }
-  coverage.note("catch-up under writes");
+  coverage.increment("catch-up under writes");
 }
 
 function canSpare({ membership: { voters, learners } }: RaftNode, id: string): boolean {

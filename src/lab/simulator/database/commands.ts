@@ -28,8 +28,8 @@ export function commandOf(
       const key = encodeText(request.lock);
       const isFree = { key, result: "equal", target: "version", operand: 0 } as const;
       const value = encodeText(`lease ${request.lease}`);
-      const take = { type: "put", request: { key, value, lease: BigInt(request.lease) } } as const;
-      return { type: "txn", request: { compare: [isFree], success: [take], failure: [] } };
+      const acquire = { type: "put", request: { key, value, lease: BigInt(request.lease) } } as const;
+      return { type: "txn", request: { compare: [isFree], success: [acquire], failure: [] } };
     }
     case "put-locked": {
       const lock = { key: encodeText(request.lock), result: "equal", target: "create", operand: lockRevision } as const;
@@ -44,7 +44,7 @@ export function commandOf(
     case "lease-revoke":
       return { type: "lease-revoke", id: BigInt(request.lease) };
     case "put-held":
-      return { type: "txn", request: { compare: [], success: heldPutOperations(request), failure: [] } };
+      return { type: "txn", request: { compare: [], success: leasedPutOperations(request), failure: [] } };
     case "delete-held":
       return { type: "delete-range", request: { key: encodeText(request.from), rangeEnd: encodeText(request.to) } };
     case "compact":
@@ -63,23 +63,23 @@ export function commandOf(
   }
 }
 
-function heldPutOperations({
+function leasedPutOperations({
   keys,
   value,
   lease,
   pastRevision,
 }: Extract<MemberRequest, { kind: "put-held" }>): RequestOp[] {
-  const held = leaseFields(lease);
+  const leaseOptions = leaseFields(lease);
   const puts = keys.map((key): RequestOp => {
     // Values are unique, so that a duplicate write is detected.
-    return { type: "put", request: { key: encodeText(key), value: encodeText(`${value} ${key}`), ...held } };
+    return { type: "put", request: { key: encodeText(key), value: encodeText(`${value} ${key}`), ...leaseOptions } };
   });
   if (pastRevision === undefined) return puts;
   return [{ type: "range", request: { key: encodeText(keys[0] ?? ""), revision: pastRevision } }, ...puts];
 }
 
 /** Enables authentication, with the required root user and a test user "ann" whose role has no permissions. */
-export const USERS: readonly AuthChange[] = [
+export const AUTH_SETUP: readonly AuthChange[] = [
   { type: "user-add", user: ROOT, passwordHash: "" },
   { type: "user-grant", user: ROOT, role: ROOT },
   { type: "user-add", user: "ann", passwordHash: "" },

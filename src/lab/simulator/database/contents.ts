@@ -37,7 +37,7 @@ function ineffectiveSince(
       .flatMap(({ events }) => events)
       .flatMap(({ type, kv }) => (type === "put" ? [putIdentity(kv)] : [])),
   );
-  return Array.from({ length: replica.appliedIndex - appliedIndex }, (_, place) => appliedIndex + 1 + place)
+  return Array.from({ length: replica.appliedIndex - appliedIndex }, (_, offset) => appliedIndex + 1 + offset)
     .flatMap((index) => replica.entryAt(index) ?? [])
     .filter((entry) => {
       const puts = putsOf(entry);

@@ -5,38 +5,38 @@ import type { ChaosPorts, SystemFaults } from "../system.ts";
 import type { MemberIncarnation, SimulatedMember } from "./member.ts";
 
 /** All lease holders share these keys, so that keys move between leases. */
-const HELD_KEYS = ["held a", "held b", "held c", "held d", "held e"];
+const LEASED_KEYS = ["held a", "held b", "held c", "held d", "held e"];
 const TTL_SECONDS = 4;
 
 /** The targets of the actions. */
-export interface Population {
+export interface ChaosTargets {
   readonly members: readonly SimulatedMember[];
   readonly watchers: readonly unknown[];
 }
 
 export class DatabaseChaos {
-  readonly #population: Population;
+  readonly #targets: ChaosTargets;
   readonly #ports: ChaosPorts;
-  #leases = 0;
-  #values = 0;
+  #lastLeaseId = 0;
+  #valueCount = 0;
   #hasUsers = false;
 
-  constructor(population: Population, ports: ChaosPorts) {
-    this.#population = population;
+  constructor(targets: ChaosTargets, ports: ChaosPorts) {
+    this.#targets = targets;
     this.#ports = ports;
   }
 
   faults(): SystemFaults {
-    const atRates = {
+    const actionsByRate = {
       lease: () => this.#holdLease(),
       compaction: () => this.#compact(),
       membership: () => this.#changeMembers(),
-      users: () => this.#useUsers(),
+      users: () => this.#sendAuthRequest(),
       watch: () => this.#moveWatcher(),
-      upgrade: () => this.#ports.do({ type: "upgrade", node: this.#ports.prng.pick(this.#population.members).id }),
+      upgrade: () => this.#ports.perform({ type: "upgrade", node: this.#ports.prng.pick(this.#targets.members).id }),
     };
     return {
-      atRates,
+      actionsByRate,
       askReplaced: ({ id }) => this.#renewNewLeaseAt(id),
       askAboutLease: ({ id }) => this.#renewRecentLeaseAt(id),
     };
@@ -44,34 +44,34 @@ export class DatabaseChaos {
 
   /** Renews a recent lease, or the next lease to be granted, for which a delayed "not found" would be wrong. */
   #renewRecentLeaseAt(node: string): void {
-    const lease = Math.max(1, this.#leases + this.#ports.prng.integer({ from: -2, to: 1 }));
-    this.#ports.do({ type: "request", node, request: { kind: "lease-keep-alive", lease } });
+    const lease = Math.max(1, this.#lastLeaseId + this.#ports.prng.integer({ from: -2, to: 1 }));
+    this.#ports.perform({ type: "request", node, request: { kind: "lease-keep-alive", lease } });
   }
 
   #renewNewLeaseAt(node: string): void {
     const { prng, after, leader } = this.#ports;
     const granter = leader()?.id;
     if (granter === undefined || granter === node) return;
-    const lease = ++this.#leases;
-    this.#ports.do({
+    const lease = ++this.#lastLeaseId;
+    this.#ports.perform({
       type: "request",
       node: granter,
       request: { kind: "lease-grant", lease, ttlSeconds: TTL_SECONDS },
     });
     after(100 * prng.float(), () =>
-      this.#ports.do({ type: "request", node, request: { kind: "lease-keep-alive", lease } }),
+      this.#ports.perform({ type: "request", node, request: { kind: "lease-keep-alive", lease } }),
     );
   }
 
   /** Grants a lease, attaches keys, and then revokes it, or renews it a few times and lets it expire. */
   #holdLease(): void {
     const { prng, after } = this.#ports;
-    const lease = ++this.#leases;
+    const lease = ++this.#lastLeaseId;
     this.#request({ kind: "lease-grant", lease, ttlSeconds: TTL_SECONDS });
     let at = 0;
     for (let changes = prng.integer({ from: 1, to: 3 }); changes > 0; changes--) {
       at += 100 * prng.float();
-      after(at, () => this.#request(this.#changeOf(lease)));
+      after(at, () => this.#request(this.#randomLeasedWrite(lease)));
     }
     if (prng.chance(0.2)) {
       after(at + 100 * prng.float(), () => this.#request({ kind: "lease-revoke", lease }));
@@ -83,18 +83,18 @@ export class DatabaseChaos {
     }
   }
 
-  #changeOf(lease: number): MemberRequest {
+  #randomLeasedWrite(lease: number): MemberRequest {
     const { prng } = this.#ports;
     if (prng.chance(0.1)) return { kind: "delete-held", from: "held ", to: "held c" };
-    const keys = prng.shuffle(HELD_KEYS).slice(0, prng.integer({ from: 1, to: 4 }));
+    const keys = prng.shuffle(LEASED_KEYS).slice(0, prng.integer({ from: 1, to: 4 }));
     // Some values are longer than a disk sector, so that their WAL records can be torn.
-    const value = `held ${++this.#values}${prng.chance(0.2) ? " ".repeat(900) : ""}`;
-    const holding: { lease?: number | "same" } = {};
-    if (prng.chance(0.8)) holding.lease = lease;
-    else if (prng.chance(0.5)) holding.lease = "same";
+    const value = `held ${++this.#valueCount}${prng.chance(0.2) ? " ".repeat(900) : ""}`;
+    const leaseOption: { lease?: number | "same" } = {};
+    if (prng.chance(0.8)) leaseOption.lease = lease;
+    else if (prng.chance(0.5)) leaseOption.lease = "same";
     const revision = this.#anyRunning()?.replica.watchable.store.revision ?? 1;
     const past = prng.chance(0.2) ? { pastRevision: prng.integer({ from: 1, to: revision }) } : {};
-    return { kind: "put-held", keys, value, ...holding, ...past };
+    return { kind: "put-held", keys, value, ...leaseOption, ...past };
   }
 
   /** Half of the compactions remove all history, which lagging watchers must cope with. */
@@ -109,7 +109,7 @@ export class DatabaseChaos {
     const { prng } = this.#ports;
     const members = this.#leader()?.replica.members() ?? [];
     const learner = members.find(({ isLearner }) => isLearner);
-    const spare = this.#population.members.find((member) => !member.isInvited && !member.retired);
+    const spare = this.#targets.members.find((member) => !member.wasAdded && !member.retired);
     const idOf = (id: bigint): string => id.toString(16);
     if (learner !== undefined) this.#request({ kind: "member-promote", id: idOf(learner.id) });
     else if (members.length > 3) this.#request({ kind: "member-remove", id: idOf(prng.pick(members).id) });
@@ -118,36 +118,36 @@ export class DatabaseChaos {
     }
   }
 
-  #useUsers(): void {
+  #sendAuthRequest(): void {
     const { prng } = this.#ports;
     if (!this.#hasUsers || prng.chance(0.1)) this.#request({ kind: "users" });
     else if (prng.chance(0.4)) this.#request({ kind: "permission", isAllowed: prng.chance(0.5) });
-    else this.#request({ kind: "put-as-ann", value: `ann ${++this.#values}` });
+    else this.#request({ kind: "put-as-ann", value: `ann ${++this.#valueCount}` });
     this.#hasUsers = true;
   }
 
   #moveWatcher(): void {
     const { prng } = this.#ports;
-    const watcher = `w${prng.integer({ from: 1, to: this.#population.watchers.length })}`;
-    this.#ports.do({ type: "watch", watcher, node: prng.pick(this.#present()).id });
+    const watcher = `w${prng.integer({ from: 1, to: this.#targets.watchers.length })}`;
+    this.#ports.perform({ type: "watch", watcher, node: prng.pick(this.#addedMembers()).id });
   }
 
   #request(request: MemberRequest): void {
     const { prng, leader } = this.#ports;
-    const node = (prng.chance(0.5) ? leader() : undefined) ?? prng.pick(this.#present());
-    this.#ports.do({ type: "request", node: node.id, request });
+    const node = (prng.chance(0.5) ? leader() : undefined) ?? prng.pick(this.#addedMembers());
+    this.#ports.perform({ type: "request", node: node.id, request });
   }
 
-  #present(): readonly SimulatedMember[] {
-    return this.#population.members.filter(({ isInvited }) => isInvited);
+  #addedMembers(): readonly SimulatedMember[] {
+    return this.#targets.members.filter(({ wasAdded: isInvited }) => isInvited);
   }
 
   #anyRunning(): MemberIncarnation | undefined {
-    return this.#population.members.find(({ running }) => running !== undefined)?.running;
+    return this.#targets.members.find(({ running }) => running !== undefined)?.running;
   }
 
   #leader(): MemberIncarnation | undefined {
     const id = this.#ports.leader()?.id;
-    return this.#population.members.find((member) => member.id === id)?.running;
+    return this.#targets.members.find((member) => member.id === id)?.running;
   }
 }

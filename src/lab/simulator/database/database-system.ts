@@ -14,11 +14,11 @@ import { type ClientRequest, operationIdOf } from "../clients/client-messages.ts
 import type { ClientHistory } from "../clients/history.ts";
 import { SimulatedWatcher } from "../clients/watcher.ts";
 import type { Action } from "../faults/decisions.ts";
-import { noteCommand } from "../invariants/client-rules.ts";
+import { recordCommit } from "../invariants/client-rules.ts";
 import { violated } from "../invariants/ground-truth.ts";
-import { LeasePromises } from "../invariants/lease-rules.ts";
+import { LeaseGuarantees } from "../invariants/lease-rules.ts";
 import { Ledger, requireLeasesOfKeys } from "../invariants/ledger.ts";
-import { answersAgree, hashesAreEqual, runningMembers, storesAreEqual } from "../invariants/store-rules.ts";
+import { checkAnswers, checkHashesEqual, checkStoresEqual, runningMembers } from "../invariants/store-rules.ts";
 import type { Environment, MachineIdentity, SimulatedMachine } from "../machine/machine.ts";
 import { belongsTo } from "../quorums.ts";
 import type { DatabaseSettings } from "../settings.ts";
@@ -29,13 +29,13 @@ import { memberContents } from "./contents.ts";
 import { DatabaseChaos } from "./database-chaos.ts";
 import { type MemberIncarnation, type MemberListener, SimulatedMember } from "./member.ts";
 import { MemberRequests } from "./member-requests.ts";
-import { MemberService, proposalName } from "./member-service.ts";
+import { MemberService, proposalKey } from "./member-service.ts";
 import type { Calls, DatabaseObserver } from "./observer.ts";
 import { quiesce, requireAnswers } from "./quiesce.ts";
 
 /** The intervals at which watchers poll, and at which leases are checked. */
 const WATCH_EVERY_MS = 60;
-const LOOK_EVERY_MS = 200;
+const CHECK_EVERY_MS = 200;
 /** A member retries publishing its attributes at this interval. */
 const PUBLISH_EVERY_MS = 500;
 const CAUGHT_UP_WITHIN_MS = 60_000;
@@ -54,10 +54,10 @@ export class DatabaseSystem implements System, MemberListener {
   readonly #observer: DatabaseObserver | undefined;
   readonly #calls: Calls | undefined;
   readonly #service: MemberService;
-  readonly #leases: LeasePromises;
+  readonly #leases: LeaseGuarantees;
   readonly #requests: MemberRequests;
   /** A separate generator, so that checks don't change the run. */
-  readonly #looks: Prng;
+  readonly #checkRandom: Prng;
   readonly firstMembers: readonly MemberAttributes[];
 
   constructor(world: Environment, settings: DatabaseSettings, observer?: DatabaseObserver) {
@@ -65,11 +65,11 @@ export class DatabaseSystem implements System, MemberListener {
     this.#settings = settings;
     this.#observer = observer;
     this.#service = new MemberService(world, observer);
-    this.#leases = new LeasePromises({
+    this.#leases = new LeaseGuarantees({
       clockDriftMax: world.settings.raft.clockDriftMax ?? 0,
       coverage: world.coverage,
     });
-    this.#looks = new Prng(`${world.seed}/looks`);
+    this.#checkRandom = new Prng(`${world.seed}/looks`);
     this.firstMembers = world.settings.voters.map(attributesOf);
     const { ledger, members } = this;
     this.#requests = new MemberRequests(world, {
@@ -86,7 +86,7 @@ export class DatabaseSystem implements System, MemberListener {
       ledger,
       leases: this.#leases,
       mayChange: (request, { node }) => {
-        this.#requests.noteChange(request);
+        this.#requests.recordPendingChange(request);
         return request.kind !== "member-remove" || this.#requests.canSpare(request.id, node);
       },
     });
@@ -98,23 +98,25 @@ export class DatabaseSystem implements System, MemberListener {
     );
   }
 
-  createMachine(place: MachineIdentity): SimulatedMember {
-    const isFirst = this.#world.settings.voters.includes(place.id);
-    const past = isFirst ? { firstMembers: this.firstMembers } : { firstMembers: [], membership: membershipOf([]) };
-    const setup = { ...place, ...past, settings: this.#settings, observer: this.#observer };
+  createMachine(identity: MachineIdentity): SimulatedMember {
+    const isInitialMember = this.#world.settings.voters.includes(identity.id);
+    const initialState = isInitialMember
+      ? { firstMembers: this.firstMembers }
+      : { firstMembers: [], membership: membershipOf([]) };
+    const setup = { ...identity, ...initialState, settings: this.#settings, observer: this.#observer };
     const member = new SimulatedMember(this.#world, setup, this);
     this.members.push(member);
     return member;
   }
 
   begin(): void {
-    this.#every(WATCH_EVERY_MS, () => this.#watch());
-    this.#every(LOOK_EVERY_MS, () => {
-      this.#leases.requireKept(runningMembers(this.members), this.#world.queue.now);
-      this.#install();
-      this.#disarm();
+    this.#every(WATCH_EVERY_MS, () => this.#pollWatchers());
+    this.#every(CHECK_EVERY_MS, () => {
+      this.#leases.checkNoEarlyExpiry(runningMembers(this.members), this.#world.queue.now);
+      this.#startAddedMembers();
+      this.#disarmAlarms();
     });
-    this.#every(PUBLISH_EVERY_MS, () => this.#publish());
+    this.#every(PUBLISH_EVERY_MS, () => this.#publishAttributes());
   }
 
   committed(entry: Entry): void {
@@ -122,22 +124,22 @@ export class DatabaseSystem implements System, MemberListener {
     if (entry.type !== "command") return;
     const { index } = entry;
     const id = proposalIdOf(entry.command);
-    const asked = id && this.#service.requestOf(proposalName(id));
-    if (asked === undefined) return;
-    const { client, seq } = asked;
-    if (noteCommand(this.#world.operationTable, asked, index)) {
+    const clientRequest = id && this.#service.requestOf(proposalKey(id));
+    if (clientRequest === undefined) return;
+    const { client, seq } = clientRequest;
+    if (recordCommit(this.#world.operationTable, clientRequest, index)) {
       violated("L4 exactly once", `operation ${seq} of client ${client + 1} is committed again at ${index}`);
     }
-    this.#world.operationTable.of(client, seq).result = "ok";
+    this.#world.operationTable.get(client, seq).result = "ok";
   }
 
   sweep({ isWhole = false } = {}): void {
     const running = runningMembers(this.members);
-    storesAreEqual(running, { isWhole });
+    checkStoresEqual(running, { isWhole });
     for (const { running: process } of running) {
       const { store } = process.replica.watchable;
-      this.ledger.take(store, { isWhole });
-      this.ledger.requireReads(store, this.#looks);
+      this.ledger.recordHistory(store, { isWhole });
+      this.ledger.requireReads(store, this.#checkRandom);
       requireLeasesOfKeys(store);
     }
     this.#observer?.sweep(running, this.ledger);
@@ -146,9 +148,12 @@ export class DatabaseSystem implements System, MemberListener {
   commandText(bytes: Uint8Array): Pick<TraceEntry, "text" | "key" | "operation"> {
     const command = decodeProposal(bytes);
     const id = proposalIdOf(bytes);
-    const asked = id && this.#service.requestOf(proposalName(id));
+    const clientRequest = id && this.#service.requestOf(proposalKey(id));
     const text = command === undefined ? "unknown" : describeCommand(command);
-    return { text, ...(asked && { key: `k${asked.request.key}`, operation: operationIdOf(asked) }) };
+    return {
+      text,
+      ...(clientRequest && { key: `k${clientRequest.request.key}`, operation: operationIdOf(clientRequest) }),
+    };
   }
 
   contentsOf({ number }: SimulatedMachine, before: StoreContents | undefined): StoreContents | undefined {
@@ -160,7 +165,7 @@ export class DatabaseSystem implements System, MemberListener {
     switch (action.type) {
       case "request":
         if (action.request.kind === "call") this.#call(this.#memberOf(action.node), action.request);
-        else this.#requests.ask(this.#memberOf(action.node), action.request);
+        else this.#requests.send(this.#memberOf(action.node), action.request);
         break;
       case "watch": {
         const member = this.#memberOf(action.node);
@@ -177,7 +182,7 @@ export class DatabaseSystem implements System, MemberListener {
 
   chaos(ports: ChaosPorts): SystemFaults {
     const faults = new DatabaseChaos(this, ports).faults();
-    return { ...faults, atRates: { ...faults.atRates, ...this.#calls?.chaos(ports) } };
+    return { ...faults, actionsByRate: { ...faults.actionsByRate, ...this.#calls?.chaos(ports) } };
   }
 
   end(world: QuiescingWorld, history: ClientHistory): void {
@@ -188,27 +193,27 @@ export class DatabaseSystem implements System, MemberListener {
       quiesce(world, this.members, this.#world.seed);
     }
     // A lease may still expire while the watchers catch up.
-    const newest = (): number =>
+    const latestRevision = (): number =>
       Math.max(...runningMembers(this.members).map(({ running }) => running.replica.watchable.store.revision));
-    if (!world.run(CAUGHT_UP_WITHIN_MS, () => this.watchers.every((watcher) => watcher.hasSeen(newest())))) {
-      violated("a watcher sees everything, once and in order", `a watcher did not reach revision ${newest()}`);
+    if (!world.run(CAUGHT_UP_WITHIN_MS, () => this.watchers.every((watcher) => watcher.hasSeen(latestRevision())))) {
+      violated("a watcher sees everything, once and in order", `a watcher did not reach revision ${latestRevision()}`);
     }
     this.sweep({ isWhole: true });
-    hashesAreEqual(runningMembers(this.members));
-    answersAgree(this.ledger, history);
-    for (const watcher of this.watchers) watcher.judge();
+    checkHashesEqual(runningMembers(this.members));
+    checkAnswers(this.ledger, history);
+    for (const watcher of this.watchers) watcher.checkEvents();
   }
 
   // ---- MemberListener
 
-  asked(member: SimulatedMember, request: ClientRequest): void {
+  onClientRequest(member: SimulatedMember, request: ClientRequest): void {
     this.#service.receive(member, request);
   }
 
-  delivered(member: SimulatedMember, { replica }: MemberIncarnation, effects: Effects): void {
+  onEffectsDelivered(member: SimulatedMember, { replica }: MemberIncarnation, effects: Effects): void {
     const { coverage } = this.#world;
-    if (effects.storeReplaced) coverage.note("store taken over from the leader");
-    if (replica.watchable.store.phase === "applying") coverage.note("command carried out in several turns");
+    if (effects.storeReplaced) coverage.increment("store taken over from the leader");
+    if (replica.watchable.store.phase === "applying") coverage.increment("command carried out in several turns");
     if (effects.removed) member.retire();
     else if (replica.clusterVersion > member.version) {
       // An old release exits when it encounters commands from a newer cluster version.
@@ -217,19 +222,19 @@ export class DatabaseSystem implements System, MemberListener {
   }
 
   /** Starts added members, even if the outcome of the request is unknown: the others may need their votes. */
-  #install(): void {
+  #startAddedMembers(): void {
     for (const member of this.members) {
-      if (member.isInvited || member.retired) continue;
+      if (member.wasAdded || member.retired) continue;
       if (!this.members.some(({ running }) => running && belongsTo(running.node.membership, member.id))) continue;
-      member.isInvited = true;
+      member.wasAdded = true;
       this.#world.queue.after(this.#settings.installMs, () => member.start());
     }
   }
 
   /** Disarms all alarms after the fault phase, as an operator would. */
-  #disarm(): void {
+  #disarmAlarms(): void {
     for (const member of this.members) {
-      if (!member.isCalm || member.running?.node.role !== "leader") continue;
+      if (!member.isHealed || member.running?.node.role !== "leader") continue;
       for (const alarm of member.running.replica.alarms()) {
         member.turn(({ replica }) =>
           replica.propose({ type: "alarm", action: "deactivate", alarm, by: "cluster" }, member.clock),
@@ -241,7 +246,7 @@ export class DatabaseSystem implements System, MemberListener {
   #upgrade(member: SimulatedMember | undefined): void {
     if (member === undefined || member.version === NEWEST_VERSION) return;
     member.version = NEWEST_VERSION;
-    this.#world.coverage.note("program upgraded");
+    this.#world.coverage.increment("program upgraded");
     member.crash("is upgraded", { downMs: UPGRADE_MS, damage: undefined, processOnly: true });
   }
 
@@ -257,9 +262,9 @@ export class DatabaseSystem implements System, MemberListener {
   }
 
   /** Polls the watchers. A watcher whose member is down resumes at a running member. */
-  #watch(): void {
+  #pollWatchers(): void {
     for (const [number, watcher] of this.watchers.entries()) {
-      if (watcher.isConnected) watcher.take();
+      if (watcher.isConnected) watcher.poll();
       else {
         const running = this.members.filter((member) => member.running !== undefined);
         const next = running[number % Math.max(1, running.length)];
@@ -268,7 +273,7 @@ export class DatabaseSystem implements System, MemberListener {
     }
   }
 
-  #publish(): void {
+  #publishAttributes(): void {
     for (const member of this.members) {
       member.turn((running) => {
         const { replica } = running;
@@ -284,7 +289,7 @@ export class DatabaseSystem implements System, MemberListener {
 
   #call(member: SimulatedMember | undefined, request: CallRequest): void {
     assert(this.#calls !== undefined, "API calls need the model oracle; run this scenario with `keelson replay`");
-    if (request.call.type === "auth") this.#service.signs = true;
+    if (request.call.type === "auth") this.#service.needsPrincipal = true;
     if (member !== undefined) this.#calls.make(member, request);
   }
 }

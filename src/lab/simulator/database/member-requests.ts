@@ -4,12 +4,12 @@ import type { ProposalOutcome } from "../../../db/replica/index.ts";
 import { membershipOf } from "../../../raft/index.ts";
 import type { CallRequest } from "../calls/call.ts";
 import type { MemberRequest } from "../faults/decisions.ts";
-import type { LeasePromises } from "../invariants/lease-rules.ts";
+import type { LeaseGuarantees } from "../invariants/lease-rules.ts";
 import type { Ledger } from "../invariants/ledger.ts";
 import { Permissions } from "../invariants/permission-rules.ts";
 import type { Environment } from "../machine/machine.ts";
 import { isQuorumOf } from "../quorums.ts";
-import { commandOf, GUARDED_KEY, ROLE, USERS } from "./commands.ts";
+import { AUTH_SETUP, commandOf, GUARDED_KEY, ROLE } from "./commands.ts";
 import type { MemberIncarnation, SimulatedMember } from "./member.ts";
 import type { MemberService } from "./member-service.ts";
 import type { DatabaseObserver } from "./observer.ts";
@@ -18,7 +18,7 @@ interface DatabaseParts {
   readonly members: readonly SimulatedMember[];
   readonly service: MemberService;
   readonly ledger: Ledger;
-  readonly leases: LeasePromises;
+  readonly leases: LeaseGuarantees;
   readonly observer: DatabaseObserver | undefined;
 }
 
@@ -29,13 +29,13 @@ export class MemberRequests {
   readonly #members: readonly SimulatedMember[];
   readonly #service: MemberService;
   readonly #ledger: Ledger;
-  readonly #leases: LeasePromises;
+  readonly #leases: LeaseGuarantees;
   readonly #observer: DatabaseObserver | undefined;
   readonly #permissions = new Permissions();
   /** The revision at which a lease acquired a lock, by "lock/lease". */
   readonly #lockRevisions = new Map<string, number>();
   /** The time at which enabling authentication was acknowledged. */
-  #usersSince: number | undefined;
+  #authEnabledAt: number | undefined;
 
   constructor(world: Environment, { members, service, ledger, leases, observer }: DatabaseParts) {
     this.#world = world;
@@ -47,15 +47,15 @@ export class MemberRequests {
   }
 
   /** Records a change of the membership as pending. */
-  noteChange({ kind, id }: { readonly kind: string; readonly id: string }): void {
+  recordPendingChange({ kind, id }: { readonly kind: string; readonly id: string }): void {
     if (kind === "member-remove") this.changing.leaving.add(id);
     else this.changing.joining.add(id);
   }
 
-  ask(member: SimulatedMember | undefined, request: Exclude<MemberRequest, CallRequest>): void {
+  send(member: SimulatedMember | undefined, request: Exclude<MemberRequest, CallRequest>): void {
     const askedAt = this.#world.queue.now;
     // Noted now, because a paused member handles the request only when it resumes.
-    if ("id" in request) this.noteChange(request);
+    if ("id" in request) this.recordPendingChange(request);
     member?.turn((running) => {
       if (request.kind === "lease-keep-alive") this.#keepAlive(member, running, { lease: request.lease, askedAt });
       else if (request.kind === "users") this.#createUsers(member, running);
@@ -69,23 +69,23 @@ export class MemberRequests {
     running: MemberIncarnation,
     { lease, askedAt }: { lease: number; askedAt: number },
   ): void {
-    const asked = running.replica.leaseKeepAlive(BigInt(lease), member.clock);
-    if (asked === undefined) return;
-    this.#observer?.askedToRenew(member, asked, BigInt(lease));
-    running.waiting.leases.set(asked, ({ time }) => {
+    const requestId = running.replica.leaseKeepAlive(BigInt(lease), member.clock);
+    if (requestId === undefined) return;
+    this.#observer?.onRenewalRequest(member, requestId, BigInt(lease));
+    running.waiting.leases.set(requestId, ({ time }) => {
       const { now } = this.#world.queue;
       if (time === undefined) {
-        this.#leases.missing(lease, { askedAt, now });
+        this.#leases.checkNotFound(lease, { askedAt, now });
         return;
       }
-      this.#world.coverage.note("lease kept alive");
-      this.#leases.promised(lease, { askedAt, now, seconds: time.remainingSeconds });
+      this.#world.coverage.increment("lease kept alive");
+      this.#leases.recordAcknowledged(lease, { askedAt, now, seconds: time.remainingSeconds });
     });
   }
 
   #createUsers(member: SimulatedMember, running: MemberIncarnation): void {
-    this.#service.signs = true;
-    for (const change of USERS) {
+    this.#service.needsPrincipal = true;
+    for (const change of AUTH_SETUP) {
       const proposed = running.replica.propose({ type: "auth", change, by: "cluster" }, member.clock);
       if ("refused" in proposed) continue;
       member.awaitOutcome(running, proposed.id, (outcome) => {
@@ -93,11 +93,11 @@ export class MemberRequests {
           change.type !== "enable" ||
           outcome.type !== "applied" ||
           "refused" in outcome.result ||
-          this.#usersSince !== undefined
+          this.#authEnabledAt !== undefined
         )
           return;
-        this.#usersSince = this.#world.queue.now;
-        this.#world.coverage.note("authentication turned on");
+        this.#authEnabledAt = this.#world.queue.now;
+        this.#world.coverage.increment("authentication turned on");
       });
     }
   }
@@ -111,7 +111,7 @@ export class MemberRequests {
     const { replica } = running;
     const ann = replica.auth.user("ann");
     // The role grant may have been lost like any other proposal, in which case the role's permissions don't apply.
-    if (!ann?.roles.includes(ROLE) || (this.#usersSince ?? askedAt) >= askedAt) return;
+    if (!ann?.roles.includes(ROLE) || (this.#authEnabledAt ?? askedAt) >= askedAt) return;
     const { since } = ann;
     const request = { key: GUARDED_KEY, value: encodeText(value) };
     const proposed = replica.propose({ type: "put", request, by: { name: "ann", since } }, member.clock);
@@ -121,8 +121,8 @@ export class MemberRequests {
       const refused = "refused" in outcome.result ? outcome.result.refused : undefined;
       if (refused !== undefined && refused !== "permission-denied") return;
       const isAllowed = refused === undefined;
-      this.#permissions.require({ isAllowed, from: askedAt, to: this.#world.queue.now });
-      this.#world.coverage.note(isAllowed ? "write permitted" : "write refused for lack of permission");
+      this.#permissions.checkWrite({ isAllowed, from: askedAt, to: this.#world.queue.now });
+      this.#world.coverage.increment(isAllowed ? "write permitted" : "write refused for lack of permission");
     });
   }
 
@@ -135,18 +135,19 @@ export class MemberRequests {
     const { store } = replica.watchable;
     if (request.kind === "compact") {
       if (request.revision <= store.compactRevision || request.revision > store.revision) return;
-      this.#ledger.take(store);
+      this.#ledger.recordHistory(store);
     }
     if (request.kind === "member-remove" && !this.canSpare(request.id, node)) return;
-    if (request.kind === "lease-revoke") this.#leases.revoked(request.lease);
+    if (request.kind === "lease-revoke") this.#leases.recordRevocation(request.lease);
     const lockRevision = "lock" in request ? this.#lockRevisions.get(`${request.lock}/${request.lease}`) : undefined;
-    const proposed = replica.propose(this.#service.signed(commandOf(request, lockRevision)), member.clock);
+    const proposed = replica.propose(this.#service.withPrincipal(commandOf(request, lockRevision)), member.clock);
     if ("refused" in proposed) return;
-    const changed = request.kind === "permission" ? this.#permissions.changing(request.isAllowed, askedAt) : undefined;
+    const finishChange =
+      request.kind === "permission" ? this.#permissions.beginChange(request.isAllowed, askedAt) : undefined;
     member.awaitOutcome(running, proposed.id, (outcome) => {
-      if (outcome.type === "applied") changed?.({ now: this.#world.queue.now, isDone: isChanged(outcome) });
-      this.#noteOutcome(outcome, request, askedAt);
-      if (outcome.type === "applied" && "lock" in request) this.#noteLock(member, outcome, request);
+      if (outcome.type === "applied") finishChange?.({ now: this.#world.queue.now, isDone: isChanged(outcome) });
+      this.#recordOutcome(outcome, request, askedAt);
+      if (outcome.type === "applied" && "lock" in request) this.#recordLockResult(member, outcome, request);
     });
   }
 
@@ -161,7 +162,7 @@ export class MemberRequests {
     return isQuorumOf(membershipOf(staying), alive);
   }
 
-  #noteLock(
+  #recordLockResult(
     member: SimulatedMember,
     { result }: Extract<ProposalOutcome, { type: "applied" }>,
     request: Extract<MemberRequest, { lock: string }>,
@@ -181,28 +182,28 @@ export class MemberRequests {
     );
   }
 
-  #noteOutcome(outcome: ProposalOutcome, request: MemberRequest, askedAt: number): void {
+  #recordOutcome(outcome: ProposalOutcome, request: MemberRequest, askedAt: number): void {
     if (outcome.type !== "applied" || "refused" in outcome.result) return;
     const { coverage } = this.#world;
     switch (request.kind) {
       case "lease-grant":
-        coverage.note("lease granted");
+        coverage.increment("lease granted");
         if (outcome.result.type === "lease-grant") {
           const { now } = this.#world.queue;
-          this.#leases.promised(request.lease, { askedAt, now, seconds: outcome.result.ttlSeconds });
+          this.#leases.recordAcknowledged(request.lease, { askedAt, now, seconds: outcome.result.ttlSeconds });
         }
         break;
       case "compact":
-        coverage.note("history compacted");
+        coverage.increment("history compacted");
         break;
       case "member-add":
-        coverage.note(request.isLearner ? "member added as a learner" : "member added as a voter");
+        coverage.increment(request.isLearner ? "member added as a learner" : "member added as a voter");
         break;
       case "member-promote":
-        coverage.note("learner promoted");
+        coverage.increment("learner promoted");
         break;
       case "member-remove":
-        coverage.note("member removed");
+        coverage.increment("member removed");
         break;
       default:
         break;

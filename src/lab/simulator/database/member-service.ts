@@ -5,7 +5,7 @@ import type { MemberCommand, MemberCommandResult } from "../../../db/replica/ind
 import type { LogIndex } from "../../../raft/index.ts";
 import type { ClientAnswer, ClientRequest, ClientResponse } from "../clients/client-messages.ts";
 import type { OperationRequest } from "../faults/decisions.ts";
-import { readSeesCommitted } from "../invariants/client-rules.ts";
+import { checkReadIsFresh } from "../invariants/client-rules.ts";
 import type { Environment } from "../machine/machine.ts";
 import type { MemberIncarnation, SimulatedMember } from "./member.ts";
 import type { DatabaseObserver } from "./observer.ts";
@@ -18,11 +18,11 @@ const TIMEOUT_SHARE = 0.8;
 
 export class MemberService {
   /** Set once enabling authentication was requested: from then on commands must name their principal. */
-  signs = false;
+  needsPrincipal = false;
   readonly #world: Environment;
   readonly #observer: DatabaseObserver | undefined;
-  /** The client request of each proposal, keyed by `proposalName`. */
-  readonly #askedFor = new Map<string, ClientRequest>();
+  /** The client request of each proposal, keyed by `proposalKey`. */
+  readonly #requestsByProposal = new Map<string, ClientRequest>();
 
   constructor(world: Environment, observer: DatabaseObserver | undefined) {
     this.#world = world;
@@ -31,7 +31,7 @@ export class MemberService {
 
   /** Returns the client request that caused a proposal, if any. */
   requestOf(proposal: string): ClientRequest | undefined {
-    return this.#askedFor.get(proposal);
+    return this.#requestsByProposal.get(proposal);
   }
 
   /** Handles a client request at a running member. */
@@ -51,23 +51,23 @@ export class MemberService {
     }
     const { reads } = running.waiting;
     if (!reads.has(id) && this.#world.settings.clients.connections === true) {
-      member.later(running, member.requestTimeoutMs, () => {
+      member.runAfter(running, member.requestTimeoutMs, () => {
         // After the fault phase, reads never time out, so that the liveness check can detect a stuck read.
-        if (!member.isCalm && reads.delete(id)) running.replica.abandonRead(id);
+        if (!member.isHealed && reads.delete(id)) running.replica.abandonRead(id);
       });
     }
-    const floor = this.#world.invariants.truth.committed.length;
+    const minReadIndex = this.#world.invariants.truth.committed.length;
     const serve = (index: LogIndex) => {
       this.#serve(member, running, message);
       // Check the read index itself: the store is usually ahead of it, which would hide an index that is too low.
-      readSeesCommitted({ floor }, { id: member.id, what: `a read of c${message.client + 1}`, index });
+      checkReadIsFresh({ minReadIndex }, { id: member.id, what: `a read of c${message.client + 1}`, index });
     };
     reads.set(id, [...(reads.get(id) ?? []), serve]);
   }
 
   /** Gives the command full permissions if authentication may be enabled. Only the test user "ann" is restricted. */
-  signed(command: MemberCommand): MemberCommand {
-    return this.signs ? { ...command, by: "cluster" } : command;
+  withPrincipal(command: MemberCommand): MemberCommand {
+    return this.needsPrincipal ? { ...command, by: "cluster" } : command;
   }
 
   #write(
@@ -76,33 +76,33 @@ export class MemberService {
     { message, command }: { message: ClientRequest; command: MemberCommand },
   ): void {
     const { replica, incarnation } = running;
-    const proposed = replica.propose(this.signed(command), member.clock);
+    const proposed = replica.propose(this.withPrincipal(command), member.clock);
     if ("refused" in proposed) {
       this.#answer(member, message, REFUSED);
       return;
     }
     const { id } = proposed;
     const { proposals } = running.waiting;
-    this.#askedFor.set(proposalName({ member: member.memberId, incarnation, number: id }), message);
+    this.#requestsByProposal.set(proposalKey({ member: member.memberId, incarnation, number: id }), message);
     proposals.set(id, (outcome) => {
-      if (outcome.type === "indeterminate" || (outcome.type === "applied" && isUnsigned(outcome.result))) {
+      if (outcome.type === "indeterminate" || (outcome.type === "applied" && isUnauthenticated(outcome.result))) {
         this.#reportIndeterminate(member, message);
-      } else if (outcome.type === "applied" && isAlarmed(outcome.result)) {
+      } else if (outcome.type === "applied" && isRefusedByAlarm(outcome.result)) {
         // The entry had no effect, so a retry is not a duplicate.
-        const facts = this.#world.operationTable.of(message.client, message.seq);
+        const facts = this.#world.operationTable.get(message.client, message.seq);
         delete facts.committedAt;
         delete facts.result;
         this.#answer(member, message, REFUSED);
       } else this.#answer(member, message, outcome.type === "refused" ? REFUSED : answerTo(outcome.result));
     });
     const { connections, giveUpMs } = this.#world.settings.clients;
-    member.later(running, connections === true ? member.requestTimeoutMs : TIMEOUT_SHARE * giveUpMs, () => {
+    member.runAfter(running, connections === true ? member.requestTimeoutMs : TIMEOUT_SHARE * giveUpMs, () => {
       if (!proposals.delete(id)) return;
       if (replica.abandon(id) === "unknown") {
         this.#reportIndeterminate(member, message);
         return;
       }
-      this.#world.coverage.note("write withdrawn");
+      this.#world.coverage.increment("write withdrawn");
       this.#answer(member, message, REFUSED);
     });
   }
@@ -121,7 +121,7 @@ export class MemberService {
     const [kv] = found.kvs;
     const index = replica.appliedIndex;
     const what = `get(k${request.key}) of c${client + 1}`;
-    readSeesCommitted(this.#world.operationTable.of(client, seq), { id: member.id, what, index });
+    checkReadIsFresh(this.#world.operationTable.get(client, seq), { id: member.id, what, index });
     this.#observer?.read(member, range, found);
     const value = kv && decodeText(kv.value);
     this.#answer(member, message, { type: "value", value, index, revision: found.revision });
@@ -136,16 +136,16 @@ export class MemberService {
  * Returns whether an anonymous command was rejected because authentication was enabled after it was proposed. The
  * command is in the log, so its client must not retry it.
  */
-function isUnsigned(result: MemberCommandResult): boolean {
+function isUnauthenticated(result: MemberCommandResult): boolean {
   return "refused" in result && result.refused === "not-signed-in";
 }
 
-function isAlarmed(result: MemberCommandResult): boolean {
+function isRefusedByAlarm(result: MemberCommandResult): boolean {
   return "refused" in result && (result.refused === "no-space" || result.refused === "corrupt");
 }
 
 /** Formats a proposal's ID as a map key. */
-export function proposalName(id: { member: bigint; incarnation: number; number: number }): string {
+export function proposalKey(id: { member: bigint; incarnation: number; number: number }): string {
   return `${id.member}/${id.incarnation}/${id.number}`;
 }
 

@@ -29,13 +29,13 @@ import {
   type Process,
   SimulatedMachine,
 } from "../machine/machine.ts";
-import { type CrashDamage, type CrashFate, MachineDisk } from "../machine/machine-disk.ts";
+import { type CrashDamage, type CrashOptions, MachineDisk } from "../machine/machine-disk.ts";
 import { MemoryEngines } from "../machine/memory-engines.ts";
 import { misread } from "../machine/misread.ts";
 import type { DatabaseSettings } from "../settings.ts";
 
 /** The callbacks of pending requests, by request id. */
-export interface Waiting {
+export interface PendingCallbacks {
   readonly proposals: Map<RequestId, (outcome: ProposalOutcome) => void>;
   /** Reads that wait for the same ReadIndex round share a request ID. */
   readonly reads: Map<RequestId, readonly ((readIndex: LogIndex) => void)[]>;
@@ -45,16 +45,16 @@ export interface Waiting {
 /** The volatile state of a member. */
 export interface MemberIncarnation extends Process {
   readonly replica: Replica;
-  readonly waiting: Waiting;
+  readonly waiting: PendingCallbacks;
   readonly driver: Driver;
   /** A random number chosen at each start. It is part of the member's proposal IDs. */
   readonly incarnation: number;
   /** For each peer number, the newest process of that peer from which a message has arrived. */
-  readonly heardFrom: Map<number, number>;
+  readonly peerIncarnations: Map<number, number>;
   /**
    * The applied index of the store when it was opened or installed. A store from the leader may be ahead of the log.
    */
-  storeFrom: LogIndex;
+  storeBaseIndex: LogIndex;
   /** Set if an event has arrived since the effects were last taken. */
   hasEvents: boolean;
   isTurnPlanned: boolean;
@@ -62,9 +62,9 @@ export interface MemberIncarnation extends Process {
 
 export interface MemberListener {
   /** A client's request has arrived. */
-  asked(member: SimulatedMember, request: ClientRequest): void;
+  onClientRequest(member: SimulatedMember, request: ClientRequest): void;
   /** The effects have been delivered to the pending requests. */
-  delivered(member: SimulatedMember, running: MemberIncarnation, effects: Effects): void;
+  onEffectsDelivered(member: SimulatedMember, running: MemberIncarnation, effects: Effects): void;
 }
 
 /** The events of a member that a DatabaseObserver gets. */
@@ -76,7 +76,7 @@ export interface ProcessObserver {
   /** Called when the Raft node has appended a command at `index`, or has rejected it if `index` is undefined. */
   proposed(member: SimulatedMember, command: Uint8Array, index: LogIndex | undefined): void;
   /** Called with the effects of each event loop iteration. */
-  turned(member: SimulatedMember, effects: Effects): void;
+  onEffects(member: SimulatedMember, effects: Effects): void;
 }
 
 export interface MemberSetup extends MachineIdentity {
@@ -97,7 +97,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   /** The newest cluster version that this member supports. */
   version: number;
   /** Whether the member has been added to the cluster, and may therefore start. */
-  isInvited: boolean;
+  wasAdded: boolean;
   /** The limits that differ from the defaults. */
   readonly limits: Partial<ReplicaLimits>;
   /** The callbacks of the reads and lease renewals that were pending when the fault phase ended. */
@@ -114,16 +114,16 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   /** The duration and outcome of the next or the pending append. */
   #nextSync: { readonly ms: number; readonly failure: CrashParameters | undefined } | undefined;
 
-  constructor(world: Environment, place: MemberSetup, listener: MemberListener) {
-    super(world, place);
-    this.memberId = memberIdOf(place.id);
-    this.#firstMembers = place.firstMembers;
-    this.#settings = place.settings;
-    this.limits = { ...place.settings.limits, ...place.settings.ownLimits?.[place.id] };
+  constructor(world: Environment, setup: MemberSetup, listener: MemberListener) {
+    super(world, setup);
+    this.memberId = memberIdOf(setup.id);
+    this.#firstMembers = setup.firstMembers;
+    this.#settings = setup.settings;
+    this.limits = { ...setup.settings.limits, ...setup.settings.ownLimits?.[setup.id] };
     this.#listener = listener;
-    this.#observer = place.observer;
-    this.version = place.settings.version;
-    this.isInvited = place.firstMembers.length > 0;
+    this.#observer = setup.observer;
+    this.version = setup.settings.version;
+    this.wasAdded = setup.firstMembers.length > 0;
   }
 
   get requestTimeoutMs(): number {
@@ -135,14 +135,14 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   }
 
   override get isPresent(): boolean {
-    return this.isInvited;
+    return this.wasAdded;
   }
 
   /**
    * Whether a read or a lease renewal from the fault phase is still pending. The member must retry these requests until
    * they complete.
    */
-  get owesAnswer(): boolean {
+  get hasStuckRequest(): boolean {
     return this.#pendingQueries.some((callback) => this.#pendingAtHealing.includes(callback));
   }
 
@@ -152,7 +152,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   }
 
   override start(): void {
-    if (this.isInvited) super.start();
+    if (this.wasAdded) super.start();
   }
 
   /** Healing also upgrades the member to the newest version. */
@@ -171,7 +171,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   }
 
   /** Lets a test modify the disk of a member that is down. */
-  changeByHand(change: (disk: MachineDisk, engines: MemoryEngines) => void): void {
+  modifyDisk(change: (disk: MachineDisk, engines: MemoryEngines) => void): void {
     change(this.#disk, this.#engines);
   }
 
@@ -187,8 +187,8 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
    * Delivers a peer message. Each sender process has its own connection, and once a newer connection is accepted,
    * messages from the sender's earlier processes are dropped.
    */
-  receive(message: PeerMessage, { from, life }: MessageOrigin<SimulatedMember>): void {
-    this.turn(({ replica, heardFrom }) => {
+  receive(message: PeerMessage, { from, startCount: life }: MessageOrigin<SimulatedMember>): void {
+    this.turn(({ replica, peerIncarnations: heardFrom }) => {
       const known = heardFrom.get(from.number) ?? 0;
       if (life < known) return;
       if (life > known) replica.peerConnected(from.memberId, Math.min(from.version, this.version), this.clock);
@@ -200,18 +200,18 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   }
 
   serve(request: ClientRequest): void {
-    this.#listener.asked(this, request);
+    this.#listener.onClientRequest(this, request);
   }
 
   /** Waits for the outcome of a proposal, and abandons it after the server's timeout. */
   awaitOutcome(
     running: MemberIncarnation,
     id: RequestId,
-    heard: (outcome: ProposalOutcome) => void = () => undefined,
+    onOutcome: (outcome: ProposalOutcome) => void = () => undefined,
   ): void {
     const { proposals } = running.waiting;
-    proposals.set(id, heard);
-    this.later(running, this.requestTimeoutMs, () => {
+    proposals.set(id, onOutcome);
+    this.runAfter(running, this.requestTimeoutMs, () => {
       if (proposals.delete(id)) running.replica.abandon(id);
     });
   }
@@ -222,7 +222,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     if (opened === undefined) return undefined;
     const { wal, recovered, repairs } = opened;
     this.#disk.run(repairs);
-    this.noteRecovered(recovered);
+    this.recordRecovered(recovered);
     const incarnation = prng.uint32();
     const { raft } = this.world.settings;
     let node: RaftNode | undefined;
@@ -235,39 +235,39 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     // The machine's clock keeps running while it is down. In one start in four, the saved cluster time is lost.
     const clock = incarnation % 4 === 0 ? undefined : this.previous?.replica.clockState;
     const options = { raft: { ...raft, id: this.id, seed }, incarnation, limits: this.limits, clock, createNode };
-    const past = { wal, recovered, firstMembers: this.#firstMembers, engines: this.#engines };
-    const replica = new Replica(options, past, this.clock);
+    const initialState = { wal, recovered, firstMembers: this.#firstMembers, engines: this.#engines };
+    const replica = new Replica(options, initialState, this.clock);
     if (node === undefined) throw new AssertionError("the Replica constructor did not create a Raft node");
     this.#observer?.recovered(this, replica, this.#servedIndex);
     const peers = this.#settings.knowsVersions === true ? this.world.settings.nodes.filter((id) => id !== this.id) : [];
     for (const id of peers) replica.peerConnected(memberIdOf(id), this.#settings.version, this.clock);
     const { coverage } = this.world;
-    if (replica.appliedIndex < replica.commitIndex) coverage.note("store behind its log at a start");
-    if (replica.watchable.store.compaction !== "done") coverage.note("compaction interrupted by a crash");
+    if (replica.appliedIndex < replica.commitIndex) coverage.increment("store behind its log at a start");
+    if (replica.watchable.store.compaction !== "done") coverage.increment("compaction interrupted by a crash");
     const running: MemberIncarnation = {
       ...observeNode(node, this.durable, node.lastApplied),
       replica,
       driver: new Driver(
         replica,
-        this.#portsOf(() => running),
+        this.#driverPorts(() => running),
       ),
       waiting: { proposals: new Map(), reads: new Map(), leases: new Map() },
       incarnation,
-      heardFrom: new Map(),
+      peerIncarnations: new Map(),
       appliedIndex: replica.appliedIndex,
-      storeFrom: replica.appliedIndex,
+      storeBaseIndex: replica.appliedIndex,
       hasEvents: false,
       isTurnPlanned: false,
     };
     return { running, recovered };
   }
 
-  protected shutDown(fate: CrashFate): CrashDamage {
+  protected shutDown(options: CrashOptions): CrashDamage {
     this.previous?.driver.end();
     this.#nextSync = undefined;
-    const damage = this.#disk.crash(fate);
-    this.world.coverage.note(damage.isPowerLost ? "power lost" : "process killed");
-    if (damage.isPowerLost) this.#engines = this.#engines.crashed(new Prng(fate.damage ?? 0));
+    const damage = this.#disk.crash(options);
+    this.world.coverage.increment(damage.isPowerLost ? "power lost" : "process killed");
+    if (damage.isPowerLost) this.#engines = this.#engines.afterPowerLoss(new Prng(options.damage ?? 0));
     return damage;
   }
 
@@ -288,11 +288,11 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     return Math.max(due, this.clock) + this.tickMs;
   }
 
-  protected settle(running: MemberIncarnation): void {
+  protected processEffects(running: MemberIncarnation): void {
     running.hasEvents = true;
     if (running.isTurnPlanned) return;
     running.isTurnPlanned = true;
-    this.later(running, this.isCalm ? 0 : this.world.settings.process.gatherMs, () => {
+    this.runAfter(running, this.isHealed ? 0 : this.world.settings.process.gatherMs, () => {
       while (running.hasEvents && this.running === running) {
         running.hasEvents = false;
         running.driver.turn();
@@ -306,23 +306,23 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   #openLog(nonce: number): OpenedWal | undefined {
     const { segmentBytes } = this.#settings;
     const options = { identity: { clusterId: CLUSTER_ID, memberId: this.memberId }, nonce, segmentBytes };
-    const wrong = this.world.choices.misread(this.number, ++this.#counts.start);
-    if (wrong === undefined) return Wal.open(this.#disk.files, options);
+    const readFault = this.world.choices.misread(this.number, ++this.#counts.start);
+    if (readFault === undefined) return Wal.open(this.#disk.files, options);
     try {
-      return Wal.open(misread(this.#disk.files, new Prng(wrong.damage ?? 0)), options);
+      return Wal.open(misread(this.#disk.files, new Prng(readFault.damage ?? 0)), options);
     } catch (error) {
       if (!(error instanceof CorruptionError)) throw error;
-      this.world.coverage.note("damaged log refused");
-      this.world.queue.after(wrong.downMs, () => this.start());
+      this.world.coverage.increment("damaged log refused");
+      this.world.queue.after(readFault.downMs, () => this.start());
       return undefined;
     }
   }
 
-  #portsOf(process: () => MemberIncarnation): ConstructorParameters<typeof Driver>[1] {
+  #driverPorts(process: () => MemberIncarnation): ConstructorParameters<typeof Driver>[1] {
     return {
       now: () => this.clock,
       send: (messages) => {
-        if (this.diesAt("before sending")) return;
+        if (this.crashesAt("before sending")) return;
         for (const message of messages) this.world.sent(this, message);
       },
       appendNow: (work) => this.#appendNow(process(), work),
@@ -331,28 +331,28 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
       deliver: (effects) => this.#deliver(process(), effects),
       planMaintenance: () => {
         const running = process();
-        this.later(running, MAINTENANCE_MS, () => this.turn(({ driver }) => driver.maintain()));
+        this.runAfter(running, MAINTENANCE_MS, () => this.turn(({ driver }) => driver.maintain()));
       },
     };
   }
 
   #deliver(running: MemberIncarnation, effects: Effects): void {
-    this.#observer?.turned(this, effects);
+    this.#observer?.onEffects(this, effects);
     const { appliedIndex } = running.replica;
     this.#servedIndex = appliedIndex;
-    if (effects.storeReplaced) running.storeFrom = appliedIndex;
-    if (appliedIndex > running.storeFrom) this.world.invariants.storeReached(this, appliedIndex);
+    if (effects.storeReplaced) running.storeBaseIndex = appliedIndex;
+    if (appliedIndex > running.storeBaseIndex) this.world.invariants.checkStoreApplied(this, appliedIndex);
     const { proposals, reads, leases } = running.waiting;
     for (const outcome of effects.outcomes) take(proposals, outcome.id)?.(outcome);
     for (const { id, readIndex } of effects.reads) for (const answer of take(reads, id) ?? []) answer(readIndex);
     for (const outcome of effects.leases) take(leases, outcome.id)?.(outcome);
-    if (this.running === running) this.#listener.delivered(this, running, effects);
-    if (this.running === running && effects.storeReplaced) this.diesAt("after installing");
+    if (this.running === running) this.#listener.onEffectsDelivered(this, running, effects);
+    if (this.running === running && effects.storeReplaced) this.crashesAt("after installing");
   }
 
   /** Appends synchronously if the disk is fast, as the server does. */
   #appendNow(running: MemberIncarnation, work: Work): boolean {
-    const sync = this.#drawSync();
+    const sync = this.#planSync();
     this.#nextSync = sync;
     if (sync.ms > 0) return false;
     this.#beginAppend(work);
@@ -361,7 +361,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   }
 
   #append(running: MemberIncarnation, work: Work): void {
-    const sync = this.#nextSync ?? this.#drawSync();
+    const sync = this.#nextSync ?? this.#planSync();
     this.#nextSync = sync;
     this.#beginAppend(work);
     // The disk keeps working while the process is paused; only the notification waits.
@@ -372,7 +372,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     });
   }
 
-  #drawSync(): { readonly ms: number; readonly failure: CrashParameters | undefined } {
+  #planSync(): { readonly ms: number; readonly failure: CrashParameters | undefined } {
     const n = ++this.#counts.sync;
     return { failure: this.world.choices.syncError(this.number, n), ms: this.durationOf("sync", n) };
   }
@@ -380,7 +380,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   #beginAppend(work: Work): void {
     this.durable.writing = work.batches ?? [];
     this.#disk.beginAppend(work);
-    this.diesAt("before persisting");
+    this.crashesAt("before persisting");
   }
 
   /** Completes an append to the log, or injects its failure. Returns false if the process has died. */
@@ -388,21 +388,21 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     const failure = this.#nextSync?.failure;
     this.#nextSync = undefined;
     if (this.running !== running) return false;
-    if (failure !== undefined && !this.isCalm) {
+    if (failure !== undefined && !this.isHealed) {
       this.#disk.failAppend();
       this.crash("sync error", { ...failure, processOnly: true });
       return false;
     }
     this.#disk.finishAppend();
-    this.world.invariants.persisted(this, work.batches ?? []);
-    return !this.diesAt("after persisting");
+    this.world.invariants.recordPersisted(this, work.batches ?? []);
+    return !this.crashesAt("after persisting");
   }
 
   #workInBackground(running: MemberIncarnation, work: Work): void {
     this.#disk.beginBackground(work);
-    if (this.diesAt("in the background")) return;
+    if (this.crashesAt("in the background")) return;
     const ms = this.durationOf("background", ++this.#counts.background);
-    this.later(running, ms, () => {
+    this.runAfter(running, ms, () => {
       this.#disk.finishBackground();
       this.turn(({ replica }) => replica.backgroundDone(this.clock));
     });
@@ -411,7 +411,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
   /** Makes the storage engine's commits durable after a delay. */
   #flushEngines(): void {
     const ms = this.durationOf("flush", ++this.#counts.flush);
-    const flush = this.#engines.flushing();
+    const flush = this.#engines.prepareFlush();
     if (ms === 0) flush();
     else this.world.queue.after(ms, flush);
   }

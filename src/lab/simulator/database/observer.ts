@@ -3,7 +3,7 @@ import type { RangeRequest, StoreRangeResult } from "../../../db/mvcc/index.ts";
 import type { RequestId } from "../../../db/replica/index.ts";
 import type { Entry } from "../../../raft/index.ts";
 import type { CallRequest } from "../calls/call.ts";
-import type { LeasePromises } from "../invariants/lease-rules.ts";
+import type { LeaseGuarantees } from "../invariants/lease-rules.ts";
 import type { Ledger } from "../invariants/ledger.ts";
 import type { LiveMember } from "../invariants/store-rules.ts";
 import type { Environment } from "../machine/machine.ts";
@@ -15,7 +15,7 @@ export interface CallPorts {
   readonly world: Environment;
   readonly members: readonly SimulatedMember[];
   readonly ledger: Ledger;
-  readonly leases: LeasePromises;
+  readonly leases: LeaseGuarantees;
   /** Records a pending membership change. Returns false if the cluster might never recover from the change. */
   readonly mayChange: (request: { readonly kind: string; readonly id: string }, at: MemberIncarnation) => boolean;
 }
@@ -24,7 +24,7 @@ export interface CallPorts {
 export interface Calls {
   /** Makes a call at a running member, and checks its result. */
   make(member: SimulatedMember, request: CallRequest): void;
-  chaos(ports: ChaosPorts): SystemFaults["atRates"];
+  chaos(ports: ChaosPorts): SystemFaults["actionsByRate"];
 }
 
 /** Each method is called right after its event, and may throw RuleBroken. Only `calls` may influence the run. */
@@ -34,7 +34,7 @@ export interface DatabaseObserver extends ProcessObserver {
   /** An entry was committed for the first time. */
   committed(entry: Entry): void;
   /** A client of the member has asked to renew a lease. */
-  askedToRenew(member: SimulatedMember, request: RequestId, lease: bigint): void;
+  onRenewalRequest(member: SimulatedMember, request: RequestId, lease: bigint): void;
   /** The member has served a client's read. */
   read(member: SimulatedMember, request: RangeRequest, found: StoreRangeResult): void;
   /** Runs the checks that are too expensive for every event. The ledger has the revisions of all these members. */

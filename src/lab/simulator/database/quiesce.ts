@@ -8,37 +8,38 @@ import { RuleBroken } from "../violation.ts";
 import type { MemberIncarnation, SimulatedMember } from "./member.ts";
 
 /** The timeout for all leases to expire. It only stops a stuck run; lease-deadlines.ts checks the exact bound. */
-const LEASES_WITHIN_MS = 60_000;
+const LEASE_EXPIRY_TIMEOUT_MS = 60_000;
 /** Random leadership transfers continue for this long while the leases expire. */
-const HANDING_OVER_MS = 5000;
+const TRANSFER_PERIOD_MS = 5000;
 const STEP_MS = 250;
-const AGREED_WITHIN_MS = 60_000;
+const CONVERGENCE_TIMEOUT_MS = 60_000;
 
 /** Runs until all members have applied the same log and nothing is pending. Throws RuleBroken. */
 export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember[], seed: string): void {
   const prng = new Prng(`${seed}/ending`);
   world.restoreAll();
-  const hasLeases = () => running(members).some(({ replica }) => replica.watchable.store.leases().length > 0);
+  const hasLeases = () => runningProcesses(members).some(({ replica }) => replica.watchable.store.leases().length > 0);
   for (let ms = 0; hasLeases(); ms += STEP_MS) {
-    tidyUp(world, members);
-    if (ms >= LEASES_WITHIN_MS) broken("a lease that nobody keeps alive ends", "some leases have not expired");
-    if (ms < HANDING_OVER_MS && prng.chance(0.15)) handOver(world, prng.pick(members));
+    cleanUpMembership(world, members);
+    if (ms >= LEASE_EXPIRY_TIMEOUT_MS)
+      throwViolation("a lease that nobody keeps alive ends", "some leases have not expired");
+    if (ms < TRANSFER_PERIOD_MS && prng.chance(0.15)) transferLeadership(world, prng.pick(members));
     world.run(STEP_MS);
   }
-  const isSoon = () => {
-    tidyUp(world, members);
+  const runStep = () => {
+    cleanUpMembership(world, members);
     return world.run(STEP_MS, () => isQuiescent(world, members));
   };
-  let isThere = false;
-  for (let ms = 0; ms < AGREED_WITHIN_MS && !isThere; ms += STEP_MS) isThere = isSoon();
-  if (!isThere) {
-    if (lacksFirstMembers(members))
-      broken("the log names the first members", "no member has applied the bootstrap entry");
+  let hasConverged = false;
+  for (let ms = 0; ms < CONVERGENCE_TIMEOUT_MS && !hasConverged; ms += STEP_MS) hasConverged = runStep();
+  if (!hasConverged) {
+    if (lacksBootstrapEntry(members))
+      throwViolation("the log names the first members", "no member has applied the bootstrap entry");
     requireNamesAndVotes(members);
     const states = members.map(({ id, running: process, retired }) => {
       return process === undefined ? `${id} ${retired ? "gone" : "down"}` : `${id} applied ${process.appliedIndex}`;
     });
-    broken("everybody comes back", states.join("; "));
+    throwViolation("everybody comes back", states.join("; "));
   }
 }
 
@@ -50,22 +51,27 @@ export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember
  */
 export function requireAnswers({ leader }: QuiescingWorld, members: readonly SimulatedMember[]): void {
   const voters = leader?.running?.node.membership.voters ?? [];
-  const silent = members.find(({ id, excluded, owesAnswer }) => owesAnswer && !excluded && voters.includes(id));
-  if (silent !== undefined)
-    broken("a healed member answers", `${silent.id} has not completed a read or lease renewal from the fault phase`);
+  const stuck = members.find(
+    ({ id, staysFaulty: excluded, hasStuckRequest: owesAnswer }) => owesAnswer && !excluded && voters.includes(id),
+  );
+  if (stuck !== undefined)
+    throwViolation(
+      "a healed member answers",
+      `${stuck.id} has not completed a read or lease renewal from the fault phase`,
+    );
 }
 
 /**
  * An operator's cleanup. It stops members that missed their own removal while they were down or cut off, since no peer
  * contacts them any more. It removes members that lost their disks.
  */
-function tidyUp(world: QuiescingWorld, members: readonly SimulatedMember[]): void {
+function cleanUpMembership(world: QuiescingWorld, members: readonly SimulatedMember[]): void {
   const leader = members.find((member) => member === world.leader);
   leader?.turn(({ node, replica }) => {
     if (node.commitIndex !== node.lastIndex) return;
     const { membership } = node;
     for (const member of members) {
-      const { id, isInvited, retired, memberId } = member;
+      const { id, wasAdded: isInvited, retired, memberId } = member;
       const belongs = membership.voters.includes(id) || membership.learners.includes(id);
       if (belongs && retired) replica.propose({ type: "member-remove", id: memberId, by: "cluster" }, leader.clock);
       else if (isInvited && !belongs && !retired) member.retire();
@@ -73,7 +79,7 @@ function tidyUp(world: QuiescingWorld, members: readonly SimulatedMember[]): voi
   });
 }
 
-function handOver(world: QuiescingWorld, target: SimulatedMember): void {
+function transferLeadership(world: QuiescingWorld, target: SimulatedMember): void {
   const { leader } = world;
   leader?.turn(({ node }) => node.transferLeadership(target.id, leader.clock));
 }
@@ -85,40 +91,43 @@ function handOver(world: QuiescingWorld, target: SimulatedMember): void {
 function isQuiescent({ leader }: QuiescingWorld, members: readonly SimulatedMember[]): boolean {
   const committed = leader?.running?.node.commitIndex;
   if (committed === undefined || leader?.running?.node.lastIndex !== committed) return false;
-  if (lacksFirstMembers(members)) return false;
-  const belonging = members.filter(({ isInvited, retired }) => isInvited && !retired);
+  if (lacksBootstrapEntry(members)) return false;
+  const currentMembers = members.filter(({ wasAdded: isInvited, retired }) => isInvited && !retired);
   return (
-    belonging.every(({ running: process }) => process?.replica.appliedIndex === committed) &&
-    running(members).every((process) => unnamedIn(process) === undefined && waitingIn(process) === undefined)
+    currentMembers.every(({ running: process }) => process?.replica.appliedIndex === committed) &&
+    runningProcesses(members).every(
+      (process) => findUnnamedMember(process) === undefined && findPendingVoter(process) === undefined,
+    )
   );
 }
 
 function requireNamesAndVotes(members: readonly SimulatedMember[]): void {
   for (const { id, running: process } of runningMembers(members)) {
-    const [unnamed, waiting] = [unnamedIn(process), waitingIn(process)];
+    const [unnamed, waiting] = [findUnnamedMember(process), findPendingVoter(process)];
     if (unnamed !== undefined)
-      broken("a member that published itself is known", `${id} lacks the name of member ${unnamed}`);
-    if (waiting !== undefined) broken("a new voter gets its vote", `member ${waiting} is still not a Raft voter`);
+      throwViolation("a member that published itself is known", `${id} lacks the name of member ${unnamed}`);
+    if (waiting !== undefined)
+      throwViolation("a new voter gets its vote", `member ${waiting} is still not a Raft voter`);
   }
 }
 
-function lacksFirstMembers(members: readonly SimulatedMember[]): boolean {
-  return !running(members).some(({ replica }) => replica.isBootstrapped);
+function lacksBootstrapEntry(members: readonly SimulatedMember[]): boolean {
+  return !runningProcesses(members).some(({ replica }) => replica.isBootstrapped);
 }
 
-function unnamedIn({ replica }: MemberIncarnation): bigint | undefined {
+function findUnnamedMember({ replica }: MemberIncarnation): bigint | undefined {
   return replica.members().find(({ name }) => name === "")?.id;
 }
 
-function waitingIn({ replica }: MemberIncarnation): bigint | undefined {
+function findPendingVoter({ replica }: MemberIncarnation): bigint | undefined {
   const voters = replica.voters();
   return replica.members().find(({ id, isLearner }) => !isLearner && !voters.includes(id))?.id;
 }
 
-function running(members: readonly SimulatedMember[]): readonly MemberIncarnation[] {
+function runningProcesses(members: readonly SimulatedMember[]): readonly MemberIncarnation[] {
   return runningMembers(members).map((member) => member.running);
 }
 
-function broken(rule: RuleName, detail: string): never {
+function throwViolation(rule: RuleName, detail: string): never {
   throw new RuleBroken("liveness", rule, detail);
 }

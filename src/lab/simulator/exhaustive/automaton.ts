@@ -36,12 +36,12 @@ export interface LocalState {
   /** The state that survives a crash. Between two steps, everything is on disk. */
   readonly disk: Disk;
   /** The earliest path to this state. */
-  way: Path;
+  path: Path;
 }
 
 /** The disk and the clock when a process started, and its inputs since. */
 interface Path {
-  readonly birth: { readonly disk: Disk; readonly at: number };
+  readonly start: { readonly disk: Disk; readonly at: number };
   readonly inputs: readonly TimedInput[];
 }
 
@@ -75,9 +75,9 @@ export class Automaton {
   }
 
   /** A replica that starts for the first time. */
-  begin(id: string): LocalState {
+  initialState(id: string): LocalState {
     const disk = { hardState: undefined, entries: [] };
-    return this.#restarted(id, disk, 0);
+    return this.#stateAfterRestart(id, disk, 0);
   }
 
   /**
@@ -86,58 +86,62 @@ export class Automaton {
    */
   step(state: LocalState, { input, at, dies = false }: TimedInput & { readonly dies?: boolean }): Transition {
     const { id } = state;
-    const { birth, inputs } = state.way;
-    if (input.type === "restart") return { next: this.#restarted(id, state.disk, at), sent: [] };
+    const { start: birth, inputs } = state.path;
+    if (input.type === "restart") return { next: this.#stateAfterRestart(id, state.disk, at), sent: [] };
     const node = this.#nodeFrom(id, birth.disk, birth.at);
     let { disk } = birth;
-    for (const past of inputs) disk = carryOut(node, past, disk).disk;
+    for (const past of inputs) disk = applyInput(node, past, disk).disk;
     handle(node, { input, at });
     if (dies) {
       const sent = node.hasReady() ? node.ready().messages : [];
-      return { next: this.#restarted(id, state.disk, at), sent };
+      return { next: this.#stateAfterRestart(id, state.disk, at), sent };
     }
-    const done = settle(node, disk);
+    const done = drainReadys(node, disk);
     return {
-      next: this.#stateOf(node, { id, disk: done.disk, way: { birth, inputs: [...inputs, { input, at }] } }),
+      next: this.#internState(node, {
+        id,
+        disk: done.disk,
+        path: { start: birth, inputs: [...inputs, { input, at }] },
+      }),
       sent: done.sent,
     };
   }
 
-  #restarted(id: string, disk: Disk, at: number): LocalState {
-    return this.#stateOf(this.#nodeFrom(id, disk, at), { id, disk, way: { birth: { disk, at }, inputs: [] } });
+  #stateAfterRestart(id: string, disk: Disk, at: number): LocalState {
+    return this.#internState(this.#nodeFrom(id, disk, at), { id, disk, path: { start: { disk, at }, inputs: [] } });
   }
 
   #nodeFrom(id: string, { hardState, entries }: Disk, now: number): RaftNode {
-    const past = { membership: this.#membership, entries, ...(hardState && { hardState }) };
-    return new RaftNode({ ...RAFT, id, seed: "exhaustive" }, past, now);
+    const persisted = { membership: this.#membership, entries, ...(hardState && { hardState }) };
+    return new RaftNode({ ...RAFT, id, seed: "exhaustive" }, persisted, now);
   }
 
-  #stateOf(node: RaftNode, how: Pick<LocalState, "id" | "disk" | "way">): LocalState {
-    const text = JSON.stringify([how.id, node, how.disk]);
+  #internState(node: RaftNode, origin: Pick<LocalState, "id" | "disk" | "path">): LocalState {
+    const text = JSON.stringify([origin.id, node, origin.disk]);
     const known = this.#states.get(text);
     if (known !== undefined) {
-      if (lastAt(how.way) < lastAt(known.way)) known.way = how.way;
+      if (lastInputTime(origin.path) < lastInputTime(known.path)) known.path = origin.path;
       return known;
     }
     const { term, role, commitIndex } = node;
-    const log = how.disk.entries.map((entry) => `${entry.term} ${entry.type}`);
-    const state = { ...how, number: this.#states.size, term, isLeader: role === "leader", commitIndex, log };
+    const log = origin.disk.entries.map((entry) => `${entry.term} ${entry.type}`);
+    const state = { ...origin, number: this.#states.size, term, isLeader: role === "leader", commitIndex, log };
     this.#states.set(text, state);
     return state;
   }
 }
 
-function lastAt({ birth, inputs }: Path): number {
+function lastInputTime({ start: birth, inputs }: Path): number {
   return inputs.at(-1)?.at ?? birth.at;
 }
 
-function carryOut(
+function applyInput(
   node: RaftNode,
   input: TimedInput,
   disk: Disk,
 ): { readonly disk: Disk; readonly sent: readonly Message[] } {
   handle(node, input);
-  return settle(node, disk);
+  return drainReadys(node, disk);
 }
 
 function handle(node: RaftNode, { input, at }: TimedInput): void {
@@ -158,19 +162,19 @@ function handle(node: RaftNode, { input, at }: TimedInput): void {
 }
 
 /** Processes all pending Readys of the node. */
-function settle(node: RaftNode, before: Disk): { readonly disk: Disk; readonly sent: readonly Message[] } {
+function drainReadys(node: RaftNode, before: Disk): { readonly disk: Disk; readonly sent: readonly Message[] } {
   const sent: Message[] = [];
   let disk = before;
   while (node.hasReady()) {
     const ready = node.ready();
-    disk = written(disk, ready);
+    disk = persistReady(disk, ready);
     sent.push(...ready.messages, ...ready.messagesAfterPersist);
     node.advance(ready);
   }
   return { disk, sent };
 }
 
-function written({ hardState, entries }: Disk, ready: Ready): Disk {
+function persistReady({ hardState, entries }: Disk, ready: Ready): Disk {
   const [first] = ready.entries;
   const kept = first === undefined ? entries : entries.slice(0, first.index - 1);
   return { hardState: ready.hardState ?? hardState, entries: [...kept, ...ready.entries] };

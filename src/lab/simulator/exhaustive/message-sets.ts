@@ -17,19 +17,19 @@ export class MessageSets {
   }
 
   /** Yields each message of a set, with its bit. */
-  *in(set: bigint): Generator<{ readonly message: Message; readonly bit: bigint }> {
+  *entriesOf(set: bigint): Generator<{ readonly message: Message; readonly bit: bigint }> {
     for (const [number, message] of this.#messages.entries()) {
       const bit = 1n << BigInt(number);
       if ((set & bit) !== 0n) yield { message, bit };
     }
   }
 
-  to(id: string): bigint {
+  addressedTo(id: string): bigint {
     return this.#sets.get(id) ?? 0n;
   }
 
   /** The messages that a node sent as the leader of a term. */
-  ofLeader(id: string, term: number): bigint {
+  sentAsLeader(id: string, term: number): bigint {
     return this.#sets.get(`${id} leads ${term}`) ?? 0n;
   }
 

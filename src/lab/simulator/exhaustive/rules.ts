@@ -26,17 +26,20 @@ export function requireRules(
   const { id, log, term, isLeader, commitIndex } = changed;
   const others = replicas.filter((replica) => replica !== changed);
   if (isLeader) {
-    const rival = others.find((other) => (messageSets.ofLeader(other.id, term) & messages) !== 0n);
-    if (rival !== undefined) violated("R1 election safety", `${id} and ${rival.id} both lead term ${term}`);
+    const otherLeader = others.find((other) => (messageSets.sentAsLeader(other.id, term) & messages) !== 0n);
+    if (otherLeader !== undefined) violated("R1 election safety", `${id} and ${otherLeader.id} both lead term ${term}`);
     const missing = committed.findIndex((each, at) => each.term < term && log[at] !== each.entry);
     if (missing >= 0)
       violated("R6 leader completeness", `${id} leads term ${term} without committed entry ${missing + 1}`);
   }
   for (const other of others) requireMatchingLogs(changed, other);
   const shared = Math.min(commitIndex, committed.length);
-  const wrong = committed.slice(0, shared).findIndex(({ entry }, at) => log[at] !== entry);
-  if (wrong >= 0)
-    violated("R7 state machine safety", `${id} commits an entry that conflicts with committed entry ${wrong + 1}`);
+  const mismatchIndex = committed.slice(0, shared).findIndex(({ entry }, at) => log[at] !== entry);
+  if (mismatchIndex >= 0)
+    violated(
+      "R7 state machine safety",
+      `${id} commits an entry that conflicts with committed entry ${mismatchIndex + 1}`,
+    );
   if (commitIndex <= committed.length) return committed;
   const holders = replicas.filter((replica) => replica.log[commitIndex - 1] === log[commitIndex - 1]);
   if (2 * holders.length <= replicas.length)
@@ -50,7 +53,10 @@ export function requireRules(
 /** R5: logs that agree at an index agree in everything before it. */
 function requireMatchingLogs(one: LocalState, other: LocalState): void {
   const last = one.log.findLastIndex((entry, at) => other.log[at] === entry);
-  const wrong = one.log.slice(0, Math.max(0, last)).findIndex((entry, at) => other.log[at] !== entry);
-  if (wrong >= 0)
-    violated("R5 log matching", `${one.id} and ${other.id} agree at index ${last + 1}, but not at ${wrong + 1}`);
+  const mismatchIndex = one.log.slice(0, Math.max(0, last)).findIndex((entry, at) => other.log[at] !== entry);
+  if (mismatchIndex >= 0)
+    violated(
+      "R5 log matching",
+      `${one.id} and ${other.id} agree at index ${last + 1}, but not at ${mismatchIndex + 1}`,
+    );
 }

@@ -42,7 +42,7 @@ const RESTART = { type: "restart" } as const;
 
 /** An event at one replica. */
 interface Event {
-  readonly place: number;
+  readonly nodeIndex: number;
   readonly input: AutomatonInput;
   /** Whether the process crashes before persisting the effects of this input. */
   readonly dies: boolean;
@@ -52,7 +52,7 @@ interface Event {
 interface State {
   readonly replicas: readonly LocalState[];
   readonly messages: bigint;
-  readonly left: SearchBounds;
+  readonly budget: SearchBounds;
   readonly committed: readonly CommittedLine[];
   /** The time on all clocks. */
   readonly at: number;
@@ -96,8 +96,8 @@ class Search {
   #steps = 0;
 
   constructor(bounds: SearchBounds) {
-    const replicas = NODES.map((id) => this.#automaton.begin(id));
-    this.#add({ replicas, messages: 0n, left: bounds, committed: [], at: 0 });
+    const replicas = NODES.map((id) => this.#automaton.initialState(id));
+    this.#add({ replicas, messages: 0n, budget: bounds, committed: [], at: 0 });
   }
 
   get progress(): ExhaustiveProgress {
@@ -111,7 +111,7 @@ class Search {
       this.#states++;
       for (const event of this.#eventsAfter(state)) {
         try {
-          this.#add(this.#after(state, event));
+          this.#add(this.#successor(state, event));
         } catch (error) {
           return { violation: violationOf(error), path: pathTo({ ...state, before: { state, event } }) };
         }
@@ -129,24 +129,24 @@ class Search {
   }
 
   *#eventsAfter(state: State): Generator<Event> {
-    const { left, messages, at } = state;
-    for (const [place, replica] of state.replicas.entries()) {
+    const { budget: left, messages, at } = state;
+    for (const [nodeIndex, replica] of state.replicas.entries()) {
       const inputs: AutomatonInput[] = [];
       for (const { bit, input } of this.#transitionsOf(replica, state).moves)
         if ((bit & messages) !== 0n) inputs.push(input);
       // The replicas are symmetric until the first timeout.
-      if (left.timeouts > 0 && (at > 0 || place === 0)) inputs.push(TIMEOUT);
+      if (left.timeouts > 0 && (at > 0 || nodeIndex === 0)) inputs.push(TIMEOUT);
       if (left.proposals > 0 && replica.isLeader) inputs.push(PROPOSAL);
-      for (const input of inputs) yield { place, input, dies: false };
+      for (const input of inputs) yield { nodeIndex, input, dies: false };
       if (left.crashes === 0) continue;
-      yield { place, input: RESTART, dies: false };
-      for (const input of inputs) yield { place, input, dies: true };
+      yield { nodeIndex, input: RESTART, dies: false };
+      for (const input of inputs) yield { nodeIndex, input, dies: true };
     }
   }
 
-  #after(state: State, event: Event): State {
+  #successor(state: State, event: Event): State {
     this.#steps++;
-    const { place, input, dies } = event;
+    const { nodeIndex: place, input, dies } = event;
     const replica = state.replicas[place];
     assert(replica !== undefined, "the event's replica exists");
     const at = input === TIMEOUT ? state.at + TIMEOUT_MS : state.at;
@@ -157,7 +157,14 @@ class Search {
     const replicas = state.replicas.with(place, step.next);
     const messages = this.#withAnswers({ replicas, at, messages: state.messages | this.#messageSets.setOf(step.sent) });
     const committed = requireRules({ replicas, messages, committed: state.committed }, step.next, this.#messageSets);
-    return { replicas, messages, committed, at, left: spent(state.left, event), before: { state, event } };
+    return {
+      replicas,
+      messages,
+      committed,
+      at,
+      budget: remainingBudget(state.budget, event),
+      before: { state, event },
+    };
   }
 
   #add(state: State): void {
@@ -188,10 +195,10 @@ class Search {
       transitions = { tried: 0n, moves: [], answers: [], steps: new Map(), crashes: new Map() };
       this.#transitions.set(key, transitions);
     }
-    const untried = messages & this.#messageSets.to(replica.id) & ~transitions.tried;
+    const untried = messages & this.#messageSets.addressedTo(replica.id) & ~transitions.tried;
     if (untried === 0n) return transitions;
     transitions.tried |= untried;
-    for (const { message, bit } of [...this.#messageSets.in(untried)]) {
+    for (const { message, bit } of [...this.#messageSets.entriesOf(untried)]) {
       const input = { type: "message", message } as const;
       const step = this.#automaton.step(replica, { input, at });
       if (step.next !== replica) {
@@ -203,7 +210,7 @@ class Search {
   }
 }
 
-function spent({ timeouts, proposals, crashes }: SearchBounds, { input, dies }: Event): SearchBounds {
+function remainingBudget({ timeouts, proposals, crashes }: SearchBounds, { input, dies }: Event): SearchBounds {
   return {
     timeouts: timeouts - (input === TIMEOUT ? 1 : 0),
     proposals: proposals - (input === PROPOSAL ? 1 : 0),
@@ -212,18 +219,19 @@ function spent({ timeouts, proposals, crashes }: SearchBounds, { input, dies }: 
 }
 
 /** Returns a key for the state without its messages. The number of remaining timeouts follows from the time. */
-function keyWithoutMessages({ replicas, left, committed, at }: State): string {
+function keyWithoutMessages({ replicas, budget: left, committed, at }: State): string {
   const numbers = replicas.map(({ number }) => number);
   return `${numbers.join()} ${at} ${left.proposals} ${left.crashes} ${committed.map(({ entry, term }) => `${entry} ${term}`).join()}`;
 }
 
 function pathTo(state: State): readonly string[] {
   const path: string[] = [];
-  for (let { before } = state; before !== undefined; before = before.state.before) path.unshift(textOf(before.event));
+  for (let { before } = state; before !== undefined; before = before.state.before)
+    path.unshift(describeEvent(before.event));
   return path;
 }
 
-function textOf({ place, input, dies }: Event): string {
+function describeEvent({ nodeIndex: place, input, dies }: Event): string {
   const end = dies ? ", and crashes before persisting the result" : "";
   const id = NODES[place];
   switch (input.type) {

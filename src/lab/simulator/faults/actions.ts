@@ -3,19 +3,19 @@ import { changeMembership, isJoint, type Membership, type MembershipChange } fro
 import type { CoverageCounter } from "../coverage.ts";
 import { isQuorumOf } from "../quorums.ts";
 import * as trace from "../tracing/trace-events.ts";
-import { canDoWithout, NOTED, type World } from "../world.ts";
+import { EVENT_CODES, keepsQuorumWithout, type World } from "../world.ts";
 import type { Action } from "./decisions.ts";
 
 /** Performs an action, or skips it if it is not applicable in the current state. */
 export function perform(world: World, action: Action): void {
   const { journal, network, coverage } = world;
   if (action.type !== "operation") {
-    journal.note(NOTED.action, action.type.length, 0, 0);
+    journal.note(EVENT_CODES.action, action.type.length, 0, 0);
     journal.emit(() => trace.annotation(journal.at, action));
   }
   switch (action.type) {
     case "operation":
-      operate(world, action);
+      startOperation(world, action);
       break;
     case "crash":
       world.machineOf(action.node)?.crash("any time", { downMs: action.downMs, damage: action.damage });
@@ -32,7 +32,7 @@ export function perform(world: World, action: Action): void {
       break;
     case "clog":
       network.clog(action.link, action.ms);
-      coverage.note("links clogged");
+      coverage.increment("links clogged");
       break;
     case "hold":
     case "release":
@@ -45,11 +45,11 @@ export function perform(world: World, action: Action): void {
       world.system.perform?.(action);
       break;
     default:
-      ask(world, action);
+      performRaftAction(world, action);
   }
 }
 
-function operate(world: World, { client, node, request }: Extract<Action, { type: "operation" }>): void {
+function startOperation(world: World, { client, node, request }: Extract<Action, { type: "operation" }>): void {
   const target = world.numberOf(node);
   const begun = target !== undefined && world.clientOf(client)?.invoke(request, target);
   if (begun === true) world.operations++;
@@ -61,9 +61,9 @@ function operate(world: World, { client, node, request }: Extract<Action, { type
  */
 function wipe(world: World, node: string): void {
   const victim = world.machineOf(node);
-  if (victim === undefined || victim.retired || !canDoWithout(world, [node])) return;
+  if (victim === undefined || victim.retired || !keepsQuorumWithout(world, [node])) return;
   victim.wipe();
-  world.coverage.note("disks lost");
+  world.coverage.increment("disks lost");
 }
 
 function pause(world: World, { node, ms }: Extract<Action, { type: "pause" }>): void {
@@ -71,7 +71,7 @@ function pause(world: World, { node, ms }: Extract<Action, { type: "pause" }>): 
   const replica = world.machineOf(node);
   if (replica?.running === undefined) return;
   replica.pause(ms);
-  coverage.note("pauses");
+  coverage.increment("pauses");
   if (!journal.isTraced) return;
   journal.emit(() => ({ type: "pause", at: journal.at, replica: node }));
   queue.after(ms, () => journal.emit(() => ({ type: "resume", at: journal.at, replica: node })));
@@ -79,13 +79,13 @@ function pause(world: World, { node, ms }: Extract<Action, { type: "pause" }>): 
 
 function delay(world: World, action: Extract<Action, { type: "hold" | "release" | "stall" }>): void {
   const machine = world.machineOf(action.node);
-  if (machine === undefined || machine.isCalm) return;
+  if (machine === undefined || machine.isHealed) return;
   if (action.type === "hold") world.holds.begin(machine, action.message);
   else if (action.type === "release") world.holds.release(machine, action.count);
   else machine.stall(action.steps, action.ms);
 }
 
-function ask(
+function performRaftAction(
   world: World,
   action: Extract<Action, { type: "membership" | "transfer" | "campaign" | "death-notice" }>,
 ): void {
@@ -98,7 +98,7 @@ function ask(
     case "death-notice":
       machine?.turn(({ node }) => {
         if (node.leader === action.dead)
-          coverage.note(
+          coverage.increment(
             world.machineOf(action.dead)?.running === undefined ? "leaders known to be dead" : "leaders taken for dead",
           );
         node.peerDied(action.dead, machine.clock);
@@ -106,27 +106,31 @@ function ask(
       break;
     case "transfer":
       machine?.turn(({ node }) => {
-        if (node.transferLeadership(action.target, machine.clock).accepted) coverage.note("transfers begun");
+        if (node.transferLeadership(action.target, machine.clock).accepted) coverage.increment("transfers begun");
       });
       break;
     case "membership":
       machine?.turn(({ node }) => {
         const before = node.membership;
         // Database runs use member requests instead. After the fault phase, the healthy quorum must stay fixed.
-        if (world.settings.database !== undefined || machine.isCalm || !keepsLiveQuorum(world, before, action.changes))
+        if (
+          world.settings.database !== undefined ||
+          machine.isHealed ||
+          !keepsLiveQuorum(world, before, action.changes)
+        )
           return;
         const result = node.proposeMembership(action.changes, machine.clock);
-        if (result.accepted) noteChange(coverage, before, node.membership);
-        else if (result.reason === "change-in-progress") coverage.note("changes refused while one is under way");
+        if (result.accepted) countMembershipChange(coverage, before, node.membership);
+        else if (result.reason === "change-in-progress") coverage.increment("changes refused while one is under way");
       });
       break;
   }
 }
 
-function noteChange(coverage: CoverageCounter, before: Membership, after: Membership): void {
-  coverage.note(isJoint(after) ? "joint configurations begun" : "single-server changes");
-  if (after.learners.some((id) => !before.learners.includes(id))) coverage.note("learners added");
-  if (after.voters.some((id) => before.learners.includes(id))) coverage.note("learners promoted");
+function countMembershipChange(coverage: CoverageCounter, before: Membership, after: Membership): void {
+  coverage.increment(isJoint(after) ? "joint configurations begun" : "single-server changes");
+  if (after.learners.some((id) => !before.learners.includes(id))) coverage.increment("learners added");
+  if (after.voters.some((id) => before.learners.includes(id))) coverage.increment("learners promoted");
 }
 
 /** Rules out a configuration whose quorum needs lost disks: the cluster could never recover. */

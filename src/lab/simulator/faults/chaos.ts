@@ -5,13 +5,13 @@ import { Prng } from "../../../base/index.ts";
 import type { MembershipChange } from "../../../raft/index.ts";
 import type { SimulatedMachine } from "../machine/machine.ts";
 import { RELEASED_AFTER_MS } from "../network/network.ts";
-import { drawCut, linksWhere } from "../network/partitions.ts";
+import { linksWhere, randomPartition } from "../network/partitions.ts";
 import { electionMs, type Rates } from "../settings.ts";
 import type { ChaosPorts, SystemFaults } from "../system.ts";
 import type { World } from "../world.ts";
 import { perform } from "./actions.ts";
-import { crashFields, drawCrash } from "./choices.ts";
-import { Coincidences } from "./coincidences.ts";
+import { crashFields, randomCrash } from "./choices.ts";
+import { CombinedFaults } from "./coincidences.ts";
 import type { Action, Decision, UntimedAction } from "./decisions.ts";
 import { exponential, logUniform } from "./distributions.ts";
 import { Load } from "./load.ts";
@@ -20,52 +20,52 @@ export class Chaos {
   readonly #world: World;
   readonly #prng: Prng;
   readonly #record: Decision[] | undefined;
-  readonly #election: number;
-  readonly #ofSystem: SystemFaults | undefined;
+  readonly #electionMs: number;
+  readonly #systemFaults: SystemFaults | undefined;
   readonly #load: Load;
-  readonly #coincidences: Coincidences;
+  readonly #combinedFaults: CombinedFaults;
   #isPartitioned = false;
-  #over = false;
+  #hasEnded = false;
 
   constructor(world: World, { seed, record }: { seed: string; record: Decision[] | undefined }) {
     this.#world = world;
     this.#prng = new Prng(`${seed}/chaos`);
     this.#record = record;
-    this.#election = electionMs(world.settings);
+    this.#electionMs = electionMs(world.settings);
     const ports: ChaosPorts = {
       prng: this.#prng,
-      do: (action) => this.#do(action),
+      perform: (action) => this.#perform(action),
       after: (ms, act) => this.#after(ms, act),
       leader: () => world.leader,
     };
-    this.#ofSystem = world.system.chaos?.(ports);
+    this.#systemFaults = world.system.chaos?.(ports);
     this.#load = new Load(world, ports);
-    this.#coincidences = new Coincidences(world, {
+    this.#combinedFaults = new CombinedFaults(world, {
       ...ports,
       load: this.#load,
-      askAboutLease: this.#ofSystem?.askAboutLease,
+      askAboutLease: this.#systemFaults?.askAboutLease,
       announceDeath: (dead) => this.#announceDeath(dead),
     });
   }
 
   begin(): void {
-    const faults: SystemFaults["atRates"] = {
-      operation: () => this.#load.operate(),
+    const faults: SystemFaults["actionsByRate"] = {
+      operation: () => this.#load.startOperations(),
       partition: () => this.#partition(),
       cutOffLeader: () => this.#cutOffLeader(),
-      swizzle: () => this.#swizzle(),
+      swizzle: () => this.#isolateOneByOne(),
       clog: () => this.#clog(),
-      crash: () => this.#crash(this.#victim()),
+      crash: () => this.#crash(this.#pickCrashTarget()),
       crashMany: () => this.#crashMany(),
       pause: () => this.#pause(),
-      wipe: () => this.#do({ type: "wipe", node: this.#anyMachine().id }),
-      heldAnswers: () => this.#coincidences.holdAnswers(),
-      stalledDisk: () => this.#coincidences.stallDisk(),
+      wipe: () => this.#perform({ type: "wipe", node: this.#anyMachine().id }),
+      heldAnswers: () => this.#combinedFaults.holdAnswers(),
+      stalledDisk: () => this.#combinedFaults.stallDisk(),
       membership: () => this.#changeMembership(),
-      transfer: () => this.#do({ type: "transfer", node: this.#likely().id, target: this.#anyMachine().id }),
-      campaign: () => this.#do({ type: "campaign", node: this.#anyMachine().id }),
-      deathNotice: () => this.#announceDeath(this.#followed()),
-      ...this.#ofSystem?.atRates,
+      transfer: () => this.#perform({ type: "transfer", node: this.#likelyLeader().id, target: this.#anyMachine().id }),
+      campaign: () => this.#perform({ type: "campaign", node: this.#anyMachine().id }),
+      deathNotice: () => this.#announceDeath(this.#perceivedLeader()),
+      ...this.#systemFaults?.actionsByRate,
     };
     const { rates } = this.#world.settings;
     for (const [name, act] of Object.entries(faults)) this.#every(rates[name as keyof Rates], act);
@@ -73,10 +73,10 @@ export class Chaos {
   }
 
   end(): void {
-    this.#over = true;
+    this.#hasEnded = true;
   }
 
-  #do(untimed: UntimedAction): void {
+  #perform(untimed: UntimedAction): void {
     const action: Action = { at: this.#world.queue.now, ...untimed };
     this.#record?.push(action);
     if (action.type === "partition") this.#isPartitioned = action.cut.length > 0;
@@ -94,7 +94,7 @@ export class Chaos {
   /** Schedules an action. It is skipped if the safety phase has ended by then. */
   #after(delay: number, act: () => void): void {
     this.#world.queue.after(delay, () => {
-      if (!this.#over) act();
+      if (!this.#hasEnded) act();
     });
   }
 
@@ -105,8 +105,8 @@ export class Chaos {
   #endOutages(): void {
     const { committed } = this.#world.invariants.truth;
     const before = committed.length;
-    this.#after(logUniform(this.#prng, { from: 1.5, to: 6 }) * this.#election, () => {
-      if (this.#isPartitioned && committed.length === before) this.#do({ type: "partition", cut: [] });
+    this.#after(logUniform(this.#prng, { from: 1.5, to: 6 }) * this.#electionMs, () => {
+      if (this.#isPartitioned && committed.length === before) this.#perform({ type: "partition", cut: [] });
       this.#endOutages();
     });
   }
@@ -116,13 +116,13 @@ export class Chaos {
   }
 
   /** Picks a replica, preferring those that consider themselves the leader, because the others reject requests. */
-  #likely(): SimulatedMachine {
+  #likelyLeader(): SimulatedMachine {
     const leaders = this.#world.machines.filter(({ running }) => running?.node.role === "leader");
     return leaders.length > 0 && this.#prng.chance(0.8) ? this.#prng.pick(leaders) : this.#anyMachine();
   }
 
   /** Picks a machine to crash. A machine that is writing to its disk is ten times as likely to be picked. */
-  #victim(): SimulatedMachine {
+  #pickCrashTarget(): SimulatedMachine {
     const writing = this.#world.machines.filter(({ isWriting }) => isWriting);
     const others = this.#world.machines.length - writing.length;
     const share = (10 * writing.length) / (10 * writing.length + others);
@@ -131,31 +131,34 @@ export class Chaos {
 
   #partition(): void {
     const { nodes } = this.#world.settings;
-    const { cut, situation } = drawCut(this.#prng, { nodes, likely: this.#likely().id });
-    if (situation !== undefined) this.#world.coverage.note(situation);
-    this.#do({ type: "partition", cut });
+    const { cut, situation } = randomPartition(this.#prng, { nodes, likely: this.#likelyLeader().id });
+    if (situation !== undefined) this.#world.coverage.increment(situation);
+    this.#perform({ type: "partition", cut });
   }
 
   /** Isolates replicas one by one, and reconnects them in a random order. */
-  #swizzle(): void {
+  #isolateOneByOne(): void {
     const { nodes } = this.#world.settings;
-    this.#world.coverage.note("partitions one by one");
+    this.#world.coverage.increment("partitions one by one");
     const chosen = this.#prng.shuffle(nodes).slice(0, this.#prng.integer({ from: 1, to: nodes.length }));
-    const away = new Set<string>();
+    const isolated = new Set<string>();
     const cut = () =>
-      this.#do({ type: "partition", cut: linksWhere(nodes, (from, to) => away.has(from) || away.has(to)) });
+      this.#perform({
+        type: "partition",
+        cut: linksWhere(nodes, (from, to) => isolated.has(from) || isolated.has(to)),
+      });
     let at = 0;
     for (const id of chosen) {
-      at += this.#prng.float() * this.#election;
+      at += this.#prng.float() * this.#electionMs;
       this.#after(at, () => {
-        away.add(id);
+        isolated.add(id);
         cut();
       });
     }
     for (const id of this.#prng.shuffle(chosen)) {
-      at += this.#prng.float() * this.#election;
+      at += this.#prng.float() * this.#electionMs;
       this.#after(at, () => {
-        away.delete(id);
+        isolated.delete(id);
         cut();
       });
     }
@@ -168,18 +171,18 @@ export class Chaos {
   #cutOffLeader(): void {
     const { leader, coverage, settings } = this.#world;
     if (leader === undefined) return;
-    coverage.note("leaders cut off and read from");
+    coverage.increment("leaders cut off and read from");
     const { nodes } = settings;
-    const isHeard = this.#prng.chance(0.3);
+    const leaderCanSend = this.#prng.chance(0.3);
     const cutFrom = (lost: ReadonlySet<string>) =>
       linksWhere(
         nodes,
-        (from, to) => (to === leader.id && lost.has(from)) || (from === leader.id && lost.has(to) && !isHeard),
+        (from, to) => (to === leader.id && lost.has(from)) || (from === leader.id && lost.has(to) && !leaderCanSend),
       );
     const lostFirst = new Set(nodes.filter(() => this.#prng.chance(0.5)));
-    this.#do({ type: "partition", cut: cutFrom(lostFirst) });
+    this.#perform({ type: "partition", cut: cutFrom(lostFirst) });
     const cutOff = () => {
-      this.#do({ type: "partition", cut: cutFrom(new Set(nodes)) });
+      this.#perform({ type: "partition", cut: cutFrom(new Set(nodes)) });
       if (settings.rates.deathNotice !== undefined) this.#falselyReportDead(leader);
       // The followers that stayed longest may crash, and so forget the leader.
       if (settings.rates.crash === undefined) return;
@@ -187,38 +190,38 @@ export class Chaos {
         if (replica !== leader && !lostFirst.has(replica.id)) this.#crash(replica);
       }
     };
-    this.#after(this.#prng.float() * 1.5 * this.#election, () => {
+    this.#after(this.#prng.float() * 1.5 * this.#electionMs, () => {
       // Old messages of the leader arrive just before it is isolated.
       this.#world.network.releaseHeld();
       this.#after(1.5 * RELEASED_AFTER_MS, cutOff);
     });
-    for (let after = 0; after < 3 * this.#election; after += this.#election / 25)
-      this.#after(after, () => this.#load.operateAt(leader, 1));
+    for (let after = 0; after < 3 * this.#electionMs; after += this.#electionMs / 25)
+      this.#after(after, () => this.#load.startOperationAt(leader, 1));
   }
 
   /** Falsely reports an isolated leader as dead. Two leaders then coexist briefly, and clients use both. */
   #falselyReportDead(leader: SimulatedMachine): void {
     this.#announceDeath(leader.id);
-    const ask = this.#ofSystem?.askReplaced;
+    const ask = this.#systemFaults?.askReplaced;
     if (ask === undefined) return;
-    for (let after = 0; after < this.#election; after += this.#election / 10) this.#after(after, () => ask(leader));
+    for (let after = 0; after < this.#electionMs; after += this.#electionMs / 10) this.#after(after, () => ask(leader));
   }
 
   #clog(): void {
-    const [from, to] = [this.#likely().id, this.#anyMachine().id];
+    const [from, to] = [this.#likelyLeader().id, this.#anyMachine().id];
     const link = this.#prng.chance(0.5) ? `${from}>${to}` : `${to}>${from}`;
-    this.#do({ type: "clog", link, ms: this.#prng.float() * 10 * this.#election });
+    this.#perform({ type: "clog", link, ms: this.#prng.float() * 10 * this.#electionMs });
   }
 
   #crash({ id, running }: SimulatedMachine): void {
     if (running === undefined) return;
-    this.#do({ type: "crash", node: id, ...crashFields(drawCrash(this.#prng, this.#world.settings)) });
+    this.#perform({ type: "crash", node: id, ...crashFields(randomCrash(this.#prng, this.#world.settings)) });
     if (this.#world.settings.rates.deathNotice !== undefined) this.#announceDeath(id);
   }
 
   /** The leader that a random machine follows. It may have died since. */
-  #followed(): string {
-    return this.#anyMachine().running?.node.leader ?? this.#likely().id;
+  #perceivedLeader(): string {
+    return this.#anyMachine().running?.node.leader ?? this.#likelyLeader().id;
   }
 
   /** Notifies most other machines, each after a delay of its own. */
@@ -226,7 +229,7 @@ export class Chaos {
     for (const { id } of this.#world.machines) {
       if (id === dead || this.#prng.chance(0.2)) continue;
       this.#after(this.#prng.float() * this.#prng.pick([1, 10, 200]), () =>
-        this.#do({ type: "death-notice", node: id, dead }),
+        this.#perform({ type: "death-notice", node: id, dead }),
       );
     }
   }
@@ -234,16 +237,16 @@ export class Chaos {
   /** Crashes a majority or all of the machines at once. */
   #crashMany(): void {
     const { machines, coverage } = this.#world;
-    coverage.note("crashes of many at once");
+    coverage.increment("crashes of many at once");
     const count = this.#prng.chance(0.5) ? machines.length : Math.floor(machines.length / 2) + 1;
     for (const replica of this.#prng.shuffle(machines).slice(0, count)) this.#crash(replica);
   }
 
   #pause(): void {
     if (this.#world.settings.database !== undefined && this.#prng.chance(0.3)) return this.#pauseAll();
-    const replica = this.#prng.chance(0.5) ? this.#likely() : this.#anyMachine();
-    const ms = this.#prng.float() * this.#prng.pick([1, 4, 10]) * this.#election;
-    if (replica.running !== undefined) this.#do({ type: "pause", node: replica.id, ms });
+    const replica = this.#prng.chance(0.5) ? this.#likelyLeader() : this.#anyMachine();
+    const ms = this.#prng.float() * this.#prng.pick([1, 4, 10]) * this.#electionMs;
+    if (replica.running !== undefined) this.#perform({ type: "pause", node: replica.id, ms });
   }
 
   /**
@@ -252,9 +255,9 @@ export class Chaos {
    */
   #pauseAll(): void {
     const { machines, coverage } = this.#world;
-    coverage.note("pauses of all at once");
-    const ms = (1 + 2 * this.#prng.float()) * this.#election;
-    for (const { id, running } of machines) if (running !== undefined) this.#do({ type: "pause", node: id, ms });
+    coverage.increment("pauses of all at once");
+    const ms = (1 + 2 * this.#prng.float()) * this.#electionMs;
+    for (const { id, running } of machines) if (running !== undefined) this.#perform({ type: "pause", node: id, ms });
   }
 
   #changeMembership(): void {
@@ -265,8 +268,8 @@ export class Chaos {
     const changes = candidates
       .slice(0, this.#prng.pick([1, 1, 2, 3]))
       .map(({ id }): MembershipChange => ({ type: this.#prng.pick(types), id }));
-    const gone =
+    const removals =
       retired.length > 0 && this.#prng.chance(0.5) ? [{ type: "remove" as const, id: this.#prng.pick(retired) }] : [];
-    this.#do({ type: "membership", node: this.#likely().id, changes: [...gone, ...changes] });
+    this.#perform({ type: "membership", node: this.#likelyLeader().id, changes: [...removals, ...changes] });
   }
 }

@@ -2,7 +2,7 @@
 // list of decisions. The network and the machines use only the `Choices` interface, so they can't distinguish the two.
 // Choices are stored only if `record` is given.
 import { Prng } from "../../../base/index.ts";
-import { electionMs, type RunSettings, usualMs } from "../settings.ts";
+import { defaultDurationMs, electionMs, type RunSettings } from "../settings.ts";
 import type { Boundary, Decision, Incident, TimedStep } from "./decisions.ts";
 import { heavyTailed } from "./distributions.ts";
 
@@ -32,7 +32,7 @@ export interface Choices {
   /** Whether the node's n-th start reads a wrong bit. */
   misread(node: number, n: number): CrashParameters | undefined;
   /** Whether the process dies when it passes the boundary for the n-th time. */
-  death(node: number, boundary: Boundary, n: number): CrashParameters | undefined;
+  crashAt(node: number, boundary: Boundary, n: number): CrashParameters | undefined;
   /** Ends all faults, and caps all delays. */
   heal(): void;
 }
@@ -41,54 +41,56 @@ export interface Choices {
 export type EndpointNames = readonly string[];
 
 /** The caps on delays after healing, so that the liveness bounds don't depend on slow settings. */
-const CALM_DELAY_MS = 5;
-const CALM_STEP_MS = 1;
+const HEALED_DELAY_MS = 5;
+const HEALED_STEP_MS = 1;
 
 /**
  * Crashes are more likely at the most dangerous boundaries: where a write can be torn, where removed entries may still
  * be needed, and where a new store may not be durable yet.
  */
-const WEIGHTS: Partial<Record<Boundary, number>> = {
+const CRASH_WEIGHTS: Partial<Record<Boundary, number>> = {
   "before persisting": 10,
   "in the background": 10,
   "after installing": 100,
 };
 
 /** Makes random choices with the probabilities in the settings. */
-export class DrawnChoices implements Choices {
+export class RandomChoices implements Choices {
   isHeld = false;
   readonly #settings: RunSettings;
   readonly #names: EndpointNames;
-  readonly #network: Prng;
-  readonly #process: Prng;
+  readonly #networkRandom: Prng;
+  readonly #processRandom: Prng;
   readonly #record: Decision[] | undefined;
   /** The positions of held messages in the record, by link and number. Their arrival times are filled in later. */
   readonly #heldAt = new Map<string, number>();
-  #usual: readonly number[];
-  #calm = false;
+  #defaultArrivals: readonly number[];
+  #isHealed = false;
 
   constructor(options: { settings: RunSettings; seed: string; names: EndpointNames; record: Decision[] | undefined }) {
     this.#settings = options.settings;
     this.#names = options.names;
-    this.#network = new Prng(`${options.seed}/network`);
-    this.#process = new Prng(`${options.seed}/process`);
+    this.#networkRandom = new Prng(`${options.seed}/network`);
+    this.#processRandom = new Prng(`${options.seed}/process`);
     this.#record = options.record;
-    this.#usual = [options.settings.network.delayMs];
+    this.#defaultArrivals = [options.settings.network.delayMs];
   }
 
   arrivals(link: number, n: number, type: string): readonly number[] {
     this.isHeld = false;
-    if (this.#calm) return this.#usual;
-    const arrivals = this.#drawArrivals(type);
-    if (this.#record !== undefined && arrivals !== this.#usual) this.#note(this.#record, { link, n, arrivals });
+    if (this.#isHealed) return this.#defaultArrivals;
+    const arrivals = this.#randomArrivals(type);
+    if (this.#record !== undefined && arrivals !== this.#defaultArrivals)
+      this.#recordArrivals(this.#record, { link, n, arrivals });
     return arrivals;
   }
 
-  #drawArrivals(type: string): readonly number[] {
+  #randomArrivals(type: string): readonly number[] {
     const { loss, duplication, holding, heldMaxMs, heldType } = this.#settings.network;
-    const prng = this.#network;
+    const prng = this.#networkRandom;
     // A connection retransmits: a client's message is late instead of lost.
-    if (this.#settings.clients.connections === true && type.startsWith("Client")) return this.#once(this.#drawDelay());
+    if (this.#settings.clients.connections === true && type.startsWith("Client"))
+      return this.#singleArrival(this.#randomDelay());
     if (loss > 0 && prng.chance(loss)) return [];
     if (type === heldType) {
       this.isHeld = true;
@@ -98,28 +100,31 @@ export class DrawnChoices implements Choices {
       this.isHeld = true;
       return [prng.float() * heldMaxMs];
     }
-    const first = this.#drawDelay();
-    if (duplication > 0 && prng.chance(duplication)) return [first, this.#drawSecondDelay()];
-    return this.#once(first);
+    const first = this.#randomDelay();
+    if (duplication > 0 && prng.chance(duplication)) return [first, this.#randomDuplicateDelay()];
+    return this.#singleArrival(first);
   }
 
-  #once(delay: number): readonly number[] {
-    return delay === this.#usual[0] ? this.#usual : [delay];
+  #singleArrival(delay: number): readonly number[] {
+    return delay === this.#defaultArrivals[0] ? this.#defaultArrivals : [delay];
   }
 
-  #drawSecondDelay(): number {
+  #randomDuplicateDelay(): number {
     const { lateCopies = 0, heldMaxMs } = this.#settings.network;
-    if (lateCopies > 0 && this.#network.chance(lateCopies)) return this.#network.float() * heldMaxMs;
-    return this.#drawDelay() + this.#network.float();
+    if (lateCopies > 0 && this.#networkRandom.chance(lateCopies)) return this.#networkRandom.float() * heldMaxMs;
+    return this.#randomDelay() + this.#networkRandom.float();
   }
 
-  #drawDelay(): number {
+  #randomDelay(): number {
     const { delayMs, jitter, jitterMs } = this.#settings.network;
-    if (jitter === 0 || !this.#network.chance(jitter)) return delayMs;
-    return heavyTailed(this.#network, jitterMs);
+    if (jitter === 0 || !this.#networkRandom.chance(jitter)) return delayMs;
+    return heavyTailed(this.#networkRandom, jitterMs);
   }
 
-  #note(record: Decision[], { link, n, arrivals }: { link: number; n: number; arrivals: readonly number[] }): void {
+  #recordArrivals(
+    record: Decision[],
+    { link, n, arrivals }: { link: number; n: number; arrivals: readonly number[] },
+  ): void {
     if (this.isHeld) this.#heldAt.set(`${link}/${n}`, record.length);
     record.push({ type: "message", link: linkName(this.#names, link), n, arrivesAfter: arrivals });
   }
@@ -132,46 +137,46 @@ export class DrawnChoices implements Choices {
 
   duration(node: number, step: TimedStep, n: number): number {
     const { slowness, slowMaxMs } = this.#settings.process;
-    const usual = usualMs(this.#settings, step);
-    if (this.#calm) return Math.min(usual, CALM_STEP_MS);
-    if (slowness === 0 || !this.#process.chance(slowness)) return usual;
-    const ms = this.#process.float() * slowMaxMs;
+    const usual = defaultDurationMs(this.#settings, step);
+    if (this.#isHealed) return Math.min(usual, HEALED_STEP_MS);
+    if (slowness === 0 || !this.#processRandom.chance(slowness)) return usual;
+    const ms = this.#processRandom.float() * slowMaxMs;
     this.#record?.push({ type: "slow", node: this.#nameOf(node), step, n, ms });
     return ms;
   }
 
   syncError(node: number, n: number): CrashParameters | undefined {
     const { syncError } = this.#settings.process;
-    if (this.#calm || syncError === 0 || !this.#process.chance(syncError)) return undefined;
-    const death = this.#drawCrash();
-    this.#record?.push({ type: "sync-error", node: this.#nameOf(node), n, ...crashFields(death) });
-    return death;
+    if (this.#isHealed || syncError === 0 || !this.#processRandom.chance(syncError)) return undefined;
+    const crash = this.#randomCrash();
+    this.#record?.push({ type: "sync-error", node: this.#nameOf(node), n, ...crashFields(crash) });
+    return crash;
   }
 
   misread(node: number, n: number): CrashParameters | undefined {
     const { misreading = 0 } = this.#settings.database ?? {};
-    if (this.#calm || misreading === 0 || !this.#process.chance(misreading)) return undefined;
-    const death = { ...this.#drawCrash(), damage: this.#process.uint32() };
-    this.#record?.push({ type: "misread", node: this.#nameOf(node), n, ...death });
-    return death;
+    if (this.#isHealed || misreading === 0 || !this.#processRandom.chance(misreading)) return undefined;
+    const crash = { ...this.#randomCrash(), damage: this.#processRandom.uint32() };
+    this.#record?.push({ type: "misread", node: this.#nameOf(node), n, ...crash });
+    return crash;
   }
 
-  death(node: number, boundary: Boundary, n: number): CrashParameters | undefined {
+  crashAt(node: number, boundary: Boundary, n: number): CrashParameters | undefined {
     const { crashAtBoundary } = this.#settings.process;
-    const chance = crashAtBoundary * (WEIGHTS[boundary] ?? 1);
-    if (this.#calm || chance === 0 || !this.#process.chance(chance)) return undefined;
-    const death = this.#drawCrash();
-    this.#record?.push({ type: "die", node: this.#nameOf(node), boundary, n, ...crashFields(death) });
-    return death;
+    const chance = crashAtBoundary * (CRASH_WEIGHTS[boundary] ?? 1);
+    if (this.#isHealed || chance === 0 || !this.#processRandom.chance(chance)) return undefined;
+    const crash = this.#randomCrash();
+    this.#record?.push({ type: "die", node: this.#nameOf(node), boundary, n, ...crashFields(crash) });
+    return crash;
   }
 
   heal(): void {
-    this.#calm = true;
-    this.#usual = [Math.min(this.#settings.network.delayMs, CALM_DELAY_MS)];
+    this.#isHealed = true;
+    this.#defaultArrivals = [Math.min(this.#settings.network.delayMs, HEALED_DELAY_MS)];
   }
 
-  #drawCrash(): CrashParameters {
-    return drawCrash(this.#process, this.#settings);
+  #randomCrash(): CrashParameters {
+    return randomCrash(this.#processRandom, this.#settings);
   }
 
   #nameOf(node: number): string {
@@ -180,7 +185,7 @@ export class DrawnChoices implements Choices {
 }
 
 /** Chooses a random downtime for a crash, and the seed for its effect on the disk. */
-export function drawCrash(prng: Prng, settings: RunSettings): CrashParameters {
+export function randomCrash(prng: Prng, settings: RunSettings): CrashParameters {
   const { downMaxMs, tornWrites } = settings.process;
   const atLeast = prng.chance(0.3) ? electionMs(settings) : 0;
   return { downMs: prng.float() * downMaxMs + atLeast, damage: tornWrites ? prng.uint32() : undefined };
@@ -198,65 +203,65 @@ export class ReplayedChoices implements Choices {
   readonly #names: EndpointNames;
   readonly #messages = new Map<number, Map<number, readonly number[]>>();
   readonly #slow = new Map<string, number>();
-  readonly #deaths = new Map<string, CrashParameters>();
-  #usual: readonly number[];
-  #calm = false;
+  readonly #crashes = new Map<string, CrashParameters>();
+  #defaultArrivals: readonly number[];
+  #isHealed = false;
 
   constructor(options: { settings: RunSettings; names: EndpointNames; schedule: readonly Decision[] }) {
     this.#settings = options.settings;
     this.#names = options.names;
-    this.#usual = [options.settings.network.delayMs];
-    for (const decision of options.schedule) this.#learn(decision);
+    this.#defaultArrivals = [options.settings.network.delayMs];
+    for (const decision of options.schedule) this.#indexDecision(decision);
   }
 
   arrivals(link: number, n: number): readonly number[] {
-    if (this.#calm) return this.#usual;
-    return this.#messages.get(link)?.get(n) ?? this.#usual;
+    if (this.#isHealed) return this.#defaultArrivals;
+    return this.#messages.get(link)?.get(n) ?? this.#defaultArrivals;
   }
 
   released(): void {}
 
   duration(node: number, step: TimedStep, n: number): number {
-    const usual = usualMs(this.#settings, step);
-    if (this.#calm) return Math.min(usual, CALM_STEP_MS);
+    const usual = defaultDurationMs(this.#settings, step);
+    if (this.#isHealed) return Math.min(usual, HEALED_STEP_MS);
     return this.#slow.get(`${this.#names[node]}/${step}/${n}`) ?? usual;
   }
 
   syncError(node: number, n: number): CrashParameters | undefined {
-    return this.#calm ? undefined : this.#deaths.get(`${this.#names[node]}/sync/${n}`);
+    return this.#isHealed ? undefined : this.#crashes.get(`${this.#names[node]}/sync/${n}`);
   }
 
   misread(node: number, n: number): CrashParameters | undefined {
-    return this.#calm ? undefined : this.#deaths.get(`${this.#names[node]}/start/${n}`);
+    return this.#isHealed ? undefined : this.#crashes.get(`${this.#names[node]}/start/${n}`);
   }
 
-  death(node: number, boundary: Boundary, n: number): CrashParameters | undefined {
-    return this.#calm || this.#deaths.size === 0
+  crashAt(node: number, boundary: Boundary, n: number): CrashParameters | undefined {
+    return this.#isHealed || this.#crashes.size === 0
       ? undefined
-      : this.#deaths.get(`${this.#names[node]}/${boundary}/${n}`);
+      : this.#crashes.get(`${this.#names[node]}/${boundary}/${n}`);
   }
 
   heal(): void {
-    this.#calm = true;
-    this.#usual = [Math.min(this.#settings.network.delayMs, CALM_DELAY_MS)];
+    this.#isHealed = true;
+    this.#defaultArrivals = [Math.min(this.#settings.network.delayMs, HEALED_DELAY_MS)];
   }
 
-  #learn(decision: Decision): void {
+  #indexDecision(decision: Decision): void {
     switch (decision.type) {
       case "message":
-        this.#learnMessage(decision);
+        this.#indexMessage(decision);
         break;
       case "slow":
         this.#slow.set(`${decision.node}/${decision.step}/${decision.n}`, decision.ms);
         break;
       case "sync-error":
-        this.#deaths.set(`${decision.node}/sync/${decision.n}`, { downMs: decision.downMs, damage: decision.damage });
+        this.#crashes.set(`${decision.node}/sync/${decision.n}`, { downMs: decision.downMs, damage: decision.damage });
         break;
       case "misread":
-        this.#deaths.set(`${decision.node}/start/${decision.n}`, { downMs: decision.downMs, damage: decision.damage });
+        this.#crashes.set(`${decision.node}/start/${decision.n}`, { downMs: decision.downMs, damage: decision.damage });
         break;
       case "die":
-        this.#deaths.set(`${decision.node}/${decision.boundary}/${decision.n}`, {
+        this.#crashes.set(`${decision.node}/${decision.boundary}/${decision.n}`, {
           downMs: decision.downMs,
           damage: decision.damage,
         });
@@ -266,11 +271,11 @@ export class ReplayedChoices implements Choices {
     }
   }
 
-  #learnMessage({ link, n, arrivesAfter }: Extract<Incident, { type: "message" }>): void {
+  #indexMessage({ link, n, arrivesAfter }: Extract<Incident, { type: "message" }>): void {
     const number = linkNumber(this.#names, link);
     if (number === undefined) return;
-    const ofLink = this.#messages.get(number) ?? new Map<number, readonly number[]>();
-    this.#messages.set(number, ofLink.set(n, arrivesAfter));
+    const linkArrivals = this.#messages.get(number) ?? new Map<number, readonly number[]>();
+    this.#messages.set(number, linkArrivals.set(n, arrivesAfter));
   }
 }
 

@@ -89,11 +89,11 @@ interface Pair {
   readonly follower: SimulatedMachine;
 }
 
-export class Coincidences {
+export class CombinedFaults {
   readonly #world: World;
   readonly #ports: EpisodePorts;
   readonly #prng: Prng;
-  readonly #election: number;
+  readonly #electionMs: number;
   readonly #isCore: boolean;
   /** One hold at a time: several would mask each other. */
   #isHolding = false;
@@ -102,13 +102,13 @@ export class Coincidences {
     this.#world = world;
     this.#ports = ports;
     this.#prng = ports.prng;
-    this.#election = electionMs(world.settings);
+    this.#electionMs = electionMs(world.settings);
     this.#isCore = world.settings.database === undefined;
   }
 
   /** Holds one type of message at one replica until it is stale, and then delivers it among new requests. */
   holdAnswers(): void {
-    const pair = this.#drawPair();
+    const pair = this.#pickPair();
     if (pair === undefined || this.#isHolding) return;
     this.#isHolding = true;
     const delay = this.#prng.pick(this.#isCore ? DELAYS : DELAYS_OF_MEMBERS);
@@ -117,20 +117,20 @@ export class Coincidences {
     // after the next restart are likely to collide.
     if (disruption === "restart" && delay.at === "follower") this.#restart(pair.follower);
     const isReady = () => pair[delay.at].running?.node.leader !== undefined;
-    this.#repeat(nothing, { forMs: this.#election, until: isReady }, () => this.#hold(pair, delay, disruption));
+    this.#repeat(noop, { forMs: this.#electionMs, until: isReady }, () => this.#hold(pair, delay, disruption));
   }
 
   /** Stalls a disk under writes while the links stay fast, and usually cuts its power before it has caught up. */
   stallDisk(): void {
-    const pair = this.#drawPair();
+    const pair = this.#pickPair();
     if (pair === undefined) return;
     const victim = this.#prng.chance(0.5) ? pair.leader : pair.follower;
     const steps = this.#prng.pick(this.#isCore ? STALLS : STALLS_OF_MEMBERS);
-    const stall = (ms: number) => this.#ports.do({ type: "stall", node: victim.id, steps, ms });
-    const ms = (0.3 + 2.5 * this.#prng.float()) * this.#election;
+    const stall = (ms: number) => this.#ports.perform({ type: "stall", node: victim.id, steps, ms });
+    const ms = (0.3 + 2.5 * this.#prng.float()) * this.#electionMs;
     stall(ms);
     // The disk stutters: the first write completes, and the next one stalls too.
-    const againMs = this.#prng.chance(0.5) ? this.#prng.float() * this.#election : 0;
+    const againMs = this.#prng.chance(0.5) ? this.#prng.float() * this.#electionMs : 0;
     if (againMs > 0) this.#ports.after(0.9 * ms, () => stall(0.1 * ms + againMs));
     // Votes, and entries that replace others, queue up behind the stalled write.
     if (this.#prng.chance(0.5)) {
@@ -139,16 +139,16 @@ export class Coincidences {
         pair,
         victim,
       );
-      this.#repeat(nothing, { forMs: WAIT_MAX * this.#election, until: isDone }, undo);
+      this.#repeat(noop, { forMs: WAIT_MAX * this.#electionMs, until: isDone }, undo);
     }
-    const write = () => this.#ports.load.operateAt(this.#prng.chance(0.5) ? victim : this.#world.leader, 0.2);
+    const write = () => this.#ports.load.startOperationAt(this.#prng.chance(0.5) ? victim : this.#world.leader, 0.2);
     this.#repeat(write, { forMs: (ms + againMs) * (0.3 + 0.8 * this.#prng.float()) }, () => {
       if (this.#prng.chance(0.6)) this.#restart(victim);
     });
   }
 
   /** In a third of the pairs the follower is the one that lags most, and may be about to get a snapshot. */
-  #drawPair(): Pair | undefined {
+  #pickPair(): Pair | undefined {
     const { leader, currentMembers } = this.#world;
     const followers = currentMembers.filter((member) => member !== leader && member.running !== undefined);
     if (leader === undefined || followers.length === 0) return undefined;
@@ -160,14 +160,16 @@ export class Coincidences {
   #hold(pair: Pair, delay: Delay, disruption: Disruption): void {
     const { leader, follower } = pair;
     const receiver = pair[delay.at];
-    this.#ports.do({ type: "hold", node: receiver.id, message: delay.message });
+    this.#ports.perform({ type: "hold", node: receiver.id, message: delay.message });
     if (delay.message.includes("Vote")) this.#transfer(leader, follower);
     if (delay.message === "ProposalsRefused") this.#failToTransfer(pair);
-    const ask = () => this.#ask(pair, delay);
-    const heldMs = this.#prng.float() * this.#prng.pick([0.3, 1.5]) * this.#election;
-    this.#repeat(ask, { forMs: heldMs }, () => {
+    const sendRequests = () => this.#sendRequests(pair, delay);
+    const heldMs = this.#prng.float() * this.#prng.pick([0.3, 1.5]) * this.#electionMs;
+    this.#repeat(sendRequests, { forMs: heldMs }, () => {
       const { isDone, undo } = this.#disrupt(disruption, pair, receiver);
-      this.#repeat(ask, { forMs: WAIT_MAX * this.#election, until: isDone }, () => this.#trickle(pair, delay, undo));
+      this.#repeat(sendRequests, { forMs: WAIT_MAX * this.#electionMs, until: isDone }, () =>
+        this.#releaseGradually(pair, delay, undo),
+      );
     });
   }
 
@@ -175,12 +177,12 @@ export class Coincidences {
    * Sends a request that triggers the held message type. Also writes to the current leader, so that the held responses
    * become stale.
    */
-  #ask({ leader, follower }: Pair, { message, requests }: Delay): void {
+  #sendRequests({ leader, follower }: Pair, { message, requests }: Delay): void {
     const { load, askAboutLease } = this.#ports;
-    const asked = message.startsWith("AppendEntries") && this.#prng.chance(0.7) ? leader : follower;
-    if (requests === "leases") askAboutLease?.(asked);
-    else load.operateAt(asked, requests === "reads" ? 1 : 0);
-    if (this.#prng.chance(0.4)) load.operateAt(this.#world.leader, 0);
+    const target = message.startsWith("AppendEntries") && this.#prng.chance(0.7) ? leader : follower;
+    if (requests === "leases") askAboutLease?.(target);
+    else load.startOperationAt(target, requests === "reads" ? 1 : 0);
+    if (this.#prng.chance(0.4)) load.startOperationAt(this.#world.leader, 0);
   }
 
   /**
@@ -195,14 +197,14 @@ export class Coincidences {
     const { committed } = invariants.truth;
     const term = leader.running?.node.term ?? 0;
     const isReplaced = () => (committed.at(-1)?.term ?? 0) > term;
-    const undo = nothing;
+    const undo = noop;
     switch (disruption) {
       case "retry": {
-        const until = queue.now + 0.6 * this.#election;
+        const until = queue.now + 0.6 * this.#electionMs;
         return { isDone: () => queue.now > until, undo };
       }
       case "transfer":
-        this.#transfer(leader, this.#drawPair()?.follower ?? follower);
+        this.#transfer(leader, this.#pickPair()?.follower ?? follower);
         return { isDone: isReplaced, undo };
       case "isolate":
       case "mute":
@@ -214,28 +216,28 @@ export class Coincidences {
   }
 
   /** Releases the held messages in small batches between new requests, and finally releases all the rest. */
-  #trickle(pair: Pair, delay: Delay, done: () => void): void {
+  #releaseGradually(pair: Pair, delay: Delay, done: () => void): void {
     const receiver = pair[delay.at];
     const node = receiver.id;
-    const forMs = this.#prng.float() * this.#election;
+    const forMs = this.#prng.float() * this.#electionMs;
     // A stale response is harmful only at a lagging replica.
     if (delay.at === "follower" && this.#prng.chance(0.5))
-      this.#ports.do({ type: "stall", node, steps: ["sync"], ms: forMs });
+      this.#ports.perform({ type: "stall", node, steps: ["sync"], ms: forMs });
     const step = () => {
-      this.#ask(pair, delay);
+      this.#sendRequests(pair, delay);
       const held = this.#world.holds.countAt(receiver) ?? 0;
       const count = this.#prng.integer({ from: 1, to: 1 + (held >> 1) });
-      if (held > 0) this.#ports.do({ type: "release", node, count });
+      if (held > 0) this.#ports.perform({ type: "release", node, count });
     };
     this.#repeat(step, { forMs }, () => {
-      this.#ports.do({ type: "release", node });
+      this.#ports.perform({ type: "release", node });
       this.#isHolding = false;
       done();
     });
   }
 
   #transfer(leader: SimulatedMachine, target: SimulatedMachine): void {
-    this.#ports.do({ type: "transfer", node: leader.id, target: target.id });
+    this.#ports.perform({ type: "transfer", node: leader.id, target: target.id });
   }
 
   /**
@@ -245,7 +247,7 @@ export class Coincidences {
   #failToTransfer({ leader, follower }: Pair): void {
     const target = this.#world.currentMembers.find((member) => member !== leader && member !== follower);
     if (target === undefined) return;
-    this.#ports.do({ type: "clog", link: `${leader.id}>${target.id}`, ms: 3 * this.#election });
+    this.#ports.perform({ type: "clog", link: `${leader.id}>${target.id}`, ms: 3 * this.#electionMs });
     this.#transfer(leader, target);
   }
 
@@ -255,15 +257,15 @@ export class Coincidences {
    */
   #cutOff({ id }: SimulatedMachine, { hears }: { hears: boolean }): () => void {
     const cut = linksWhere(this.#world.settings.nodes, (from, to) => from === id || (to === id && !hears));
-    this.#ports.do({ type: "partition", cut });
+    this.#ports.perform({ type: "partition", cut });
     if (this.#prng.chance(0.6)) this.#ports.announceDeath(id);
-    return () => this.#ports.do({ type: "partition", cut: [] });
+    return () => this.#ports.perform({ type: "partition", cut: [] });
   }
 
   /** Crashes a machine briefly. Half of these crashes lose every unsynced write. */
   #restart({ id: node }: SimulatedMachine): void {
     const damage = this.#prng.chance(0.5) ? { damage: this.#prng.uint32() } : {};
-    this.#ports.do({ type: "crash", node, downMs: 0.3 * this.#prng.float() * this.#election, ...damage });
+    this.#ports.perform({ type: "crash", node, downMs: 0.3 * this.#prng.float() * this.#electionMs, ...damage });
   }
 
   /** Runs `step` at random intervals for `forMs`, or until the condition holds, and then `next`. */
@@ -272,7 +274,7 @@ export class Coincidences {
     const end = queue.now + forMs;
     const again = () => {
       step();
-      const pauseMs = (2 * this.#prng.float() * this.#election) / STEPS_PER_TIMEOUT;
+      const pauseMs = (2 * this.#prng.float() * this.#electionMs) / STEPS_PER_TIMEOUT;
       this.#ports.after(pauseMs, () => {
         if (queue.now >= end || until?.() === true) next();
         else again();
@@ -282,4 +284,4 @@ export class Coincidences {
   }
 }
 
-function nothing(): void {}
+function noop(): void {}

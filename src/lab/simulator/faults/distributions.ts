@@ -12,11 +12,11 @@ export function logUniform(prng: Prng, { from, to }: { from: number; to: number 
     top *= 2;
     octaves++;
   }
-  const place = prng.float() * octaves;
-  const whole = Math.floor(place);
+  const exponent = prng.float() * octaves;
+  const whole = Math.floor(exponent);
   let amount = from;
   for (let octave = 0; octave < whole; octave++) amount *= 2;
-  return Math.min(to, amount * (1 + place - whole));
+  return Math.min(to, amount * (1 + exponent - whole));
 }
 
 /** An exponentially distributed waiting time with this mean. Being memoryless, it lets some events come in bursts. */

@@ -14,50 +14,50 @@ import type { OperationRequest } from "./decisions.ts";
 /** A replica hangs if a write has waited there for this many election timeouts. */
 const HANGS_AFTER = 0.5;
 /** The number of operations to start at once when catching up after an outage. */
-const CATCHING_UP = 3;
+const CATCH_UP_BATCH = 3;
 /** The ordinary load leaves this many clients idle, for faults that need a request at a certain moment. */
-const RESERVED = 2;
+const RESERVED_CLIENTS = 2;
 
 export class Load {
   readonly #world: World;
   readonly #prng: Prng;
-  readonly #do: ChaosPorts["do"];
-  #values = 0;
-  /** The number of completed operations at the previous call of `operate`. */
+  readonly #perform: ChaosPorts["perform"];
+  #valueCount = 0;
+  /** The number of completed operations at the previous call of `startOperations`. */
   #answered = 0;
 
   constructor(world: World, ports: ChaosPorts) {
     this.#world = world;
     this.#prng = ports.prng;
-    this.#do = ports.do;
+    this.#perform = ports.perform;
   }
 
   /** Starts an operation, or several if the run is behind its target of completed operations and the cluster is up. */
-  operate(): void {
+  startOperations(): void {
     const { answered, queue, settings } = this.#world;
     const isBehind = answered < (settings.operationsMin * queue.now) / settings.safetyMs;
-    const count = isBehind && answered > this.#answered ? CATCHING_UP : 1;
+    const count = isBehind && answered > this.#answered ? CATCH_UP_BATCH : 1;
     this.#answered = answered;
-    for (let started = 0; started < count; started++) this.operateAt(undefined, settings.clients.reads);
+    for (let started = 0; started < count; started++) this.startOperationAt(undefined, settings.clients.reads);
   }
 
   /**
    * Makes an idle client start an operation at `replica`, or at a random replica if that is undefined. `reads` is the
    * probability of a read.
    */
-  operateAt(replica: SimulatedMachine | undefined, reads: number): void {
+  startOperationAt(replica: SimulatedMachine | undefined, reads: number): void {
     const idle = this.#world.clients.filter(({ isIdle }) => isIdle);
-    if (idle.length <= (replica === undefined ? RESERVED : 0)) return;
+    if (idle.length <= (replica === undefined ? RESERVED_CLIENTS : 0)) return;
     const client = this.#prng.pick(idle);
-    const target = replica ?? this.#targetOf(client);
+    const target = replica ?? this.#pickTarget(client);
     const key = this.#hotKey();
     const isRead = this.#prng.chance(reads);
     if (!isRead && this.#hangs(target)) return;
-    const request = isRead ? ({ kind: "get", key } as const) : this.#drawWrite(key, client.lastSeen.get(key));
-    this.#do({ type: "operation", client: client.name, node: target.id, request });
+    const request = isRead ? ({ kind: "get", key } as const) : this.#randomWrite(key, client.lastSeen.get(key));
+    this.#perform({ type: "operation", client: client.name, node: target.id, request });
   }
 
-  #targetOf({ answeredBy }: SimulatedClient): SimulatedMachine {
+  #pickTarget({ answeredBy }: SimulatedClient): SimulatedMachine {
     const { machines, currentMembers, settings } = this.#world;
     const leaders = machines.filter(({ running }) => running?.node.role === "leader");
     // In the system `core`, followers reject writes. In the database, they forward them.
@@ -73,8 +73,8 @@ export class Load {
     return clients.some((client) => client.isWritingAt(number, since));
   }
 
-  #drawWrite(key: number, seen: string | undefined): OperationRequest {
-    const value = `${++this.#values}`;
+  #randomWrite(key: number, seen: string | undefined): OperationRequest {
+    const value = `${++this.#valueCount}`;
     const isCore = this.#world.settings.database === undefined;
     const kind = this.#prng.pick<OperationRequest["kind"]>(
       isCore ? ["put", "append", "cas"] : ["put", "put", "cas", "create", "delete"],

@@ -4,12 +4,12 @@ import type { LogIndex } from "../../../raft/index.ts";
 import type { CoreCommand } from "../core/command.ts";
 import type { WriteResult } from "../core/key-value-store.ts";
 import type { OperationRequest } from "../faults/decisions.ts";
-import { type GroundTruth, keyOf, violated } from "./ground-truth.ts";
+import { type GroundTruth, packKey, violated } from "./ground-truth.ts";
 
 /** The ground truth about one client operation. */
 export interface OperationFacts {
   /** The commit index when the operation was invoked. */
-  readonly floor: LogIndex;
+  readonly minReadIndex: LogIndex;
   /** The index of a write's first commit, or of the state that a read was served from. */
   committedAt?: LogIndex;
   /** The result at the first replica that applied the operation. */
@@ -31,16 +31,15 @@ export function tookEffectAt(
 
 /** The operations of all clients, by client and sequence number. */
 export class OperationTable {
-  readonly #sessions = new Map<number, OperationFacts>();
+  readonly #facts = new Map<number, OperationFacts>();
 
-  begin(client: number, seq: number, floor: LogIndex): void {
-    this.#sessions.set(keyOf(client, seq), { floor });
+  begin(client: number, seq: number, minReadIndex: LogIndex): void {
+    this.#facts.set(packKey(client, seq), { minReadIndex });
   }
-  of(client: number, seq: number): OperationFacts {
-    const session = this.#sessions.get(keyOf(client, seq));
-    if (session === undefined)
-      violated("L3 no phantoms", `operation ${seq} of client ${client + 1} was never requested`);
-    return session;
+  get(client: number, seq: number): OperationFacts {
+    const facts = this.#facts.get(packKey(client, seq));
+    if (facts === undefined) violated("L3 no phantoms", `operation ${seq} of client ${client + 1} was never requested`);
+    return facts;
   }
 }
 
@@ -48,15 +47,15 @@ export class OperationTable {
  * Records the commit of an operation, and returns whether it is a duplicate. L3: an operation that definitely failed is
  * never committed.
  */
-export function noteCommand(
+export function recordCommit(
   operationTable: OperationTable,
   { client, seq }: Pick<CoreCommand, "client" | "seq">,
   index: LogIndex,
 ): boolean {
-  const session = operationTable.of(client, seq);
-  const isRepeated = session.committedAt !== undefined;
-  session.committedAt ??= index;
-  if (session.failed === true) {
+  const facts = operationTable.get(client, seq);
+  const isRepeated = facts.committedAt !== undefined;
+  facts.committedAt ??= index;
+  if (facts.failed === true) {
     violated(
       "L3 no phantoms",
       `operation ${seq} of client ${client + 1} was reported as failed, but committed at ${index}`,
@@ -74,30 +73,26 @@ export function requireSameResult(
 ): void {
   const { client, seq } = command;
   if (result === "old") return;
-  const session = operationTable.of(client, seq);
-  session.result ??= result;
-  if (session.result !== result) {
+  const facts = operationTable.get(client, seq);
+  facts.result ??= result;
+  if (facts.result !== result) {
     violated(
       "L4 exactly once",
-      `${id} returned ${result} for operation ${seq} of client ${client + 1}; the first result was ${session.result}`,
+      `${id} returned ${result} for operation ${seq} of client ${client + 1}; the first result was ${facts.result}`,
     );
   }
 }
 
 /** L2: an acknowledged write is committed. */
-export function acknowledgedIsCommitted(
-  { committed }: GroundTruth,
-  { committedAt }: OperationFacts,
-  what: string,
-): void {
+export function checkWriteCommitted({ committed }: GroundTruth, { committedAt }: OperationFacts, what: string): void {
   if (committedAt === undefined || committedAt > committed.length) {
     violated("L2 acknowledged writes are committed", `${what} was acknowledged, but is not committed`);
   }
 }
 
 /** L5, §8: a read sees everything that was committed before its call. */
-export function readSeesCommitted(
-  { floor }: OperationFacts,
+export function checkReadIsFresh(
+  { minReadIndex: floor }: OperationFacts,
   { id, what, index }: { id: string; what: string; index: LogIndex },
 ): void {
   if (index < floor) {

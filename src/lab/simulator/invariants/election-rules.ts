@@ -2,24 +2,24 @@
 // it.
 import { durabilityPromisedBy, type HardState, type Message } from "../../../raft/index.ts";
 import { isQuorumOf } from "../quorums.ts";
-import { type GroundTruth, keyOf, violated, votersText } from "./ground-truth.ts";
+import { type GroundTruth, packKey, violated, votersText } from "./ground-truth.ts";
 import type { ObservedNode, WatchedReplica } from "./watched-replica.ts";
 
 /** R1, §5.2: at most one leader can be elected in a term, ever. */
-export function electionSafety(truth: GroundTruth, { id }: WatchedReplica, { node }: ObservedNode): void {
+export function checkElectionSafety(truth: GroundTruth, { id }: WatchedReplica, { node }: ObservedNode): void {
   const first = truth.leaderOf.get(node.term);
   if (first === undefined) truth.leaderOf.set(node.term, id);
   else if (first !== id) violated("R1 election safety", `${first} and ${id} both led term ${node.term}`);
 }
 
 /** R1, M4, §5.2, §6: a leader has the votes of a quorum of its configuration; votes of other nodes don't count. */
-export function electedByQuorum(
-  { votes, numbers }: GroundTruth,
+export function checkElectedByQuorum(
+  { votes, replicaNumbers: numbers }: GroundTruth,
   { id }: WatchedReplica,
   { node: { term, membership } }: ObservedNode,
 ): void {
   const voters = new Set([id]);
-  for (const [voter, number] of numbers) if (votes.get(keyOf(term, number)) === id) voters.add(voter);
+  for (const [voter, number] of numbers) if (votes.get(packKey(term, number)) === id) voters.add(voter);
   if (!isQuorumOf(membership, voters)) {
     violated(
       "R1 elected by a quorum",
@@ -29,10 +29,10 @@ export function electedByQuorum(
 }
 
 /** R2, §5.2: each server votes for at most one candidate in a term, also across restarts. */
-export function oneVotePerTerm(truth: GroundTruth, { number, id }: WatchedReplica, message: Message): void {
+export function checkOneVotePerTerm(truth: GroundTruth, { number, id }: WatchedReplica, message: Message): void {
   const candidate = candidateVotedFor(message);
   if (candidate === undefined) return;
-  const key = keyOf(message.term, number);
+  const key = packKey(message.term, number);
   const first = truth.votes.get(key);
   if (first === undefined) truth.votes.set(key, candidate);
   else if (first !== candidate) {
@@ -46,7 +46,7 @@ function candidateVotedFor(message: Message): string | undefined {
 }
 
 /** R3, Figure 2: currentTerm never decreases. */
-export function termsGrow({ id }: WatchedReplica, { node, seen }: ObservedNode): void {
+export function checkTermMonotonic({ id }: WatchedReplica, { node, lastState: seen }: ObservedNode): void {
   if (node.term < seen.term) violated("R3 terms grow", `${id} went from term ${seen.term} back to ${node.term}`);
   if (node.term === seen.term && seen.votedFor !== undefined && node.votedFor !== seen.votedFor) {
     const now = node.votedFor ?? "nobody";
@@ -55,7 +55,7 @@ export function termsGrow({ id }: WatchedReplica, { node, seen }: ObservedNode):
 }
 
 /** R3, R2, R8: a restarted replica has its term and its vote, and its commit index covers only committed entries. */
-export function remembersAcrossRestart(
+export function checkStateAfterRestart(
   truth: GroundTruth,
   { id, durable }: WatchedReplica,
   { node }: ObservedNode,
@@ -77,7 +77,7 @@ export function remembersAcrossRestart(
 }
 
 /** R2, R3, D1: recovery finds the last synced term and vote. */
-export function recoversHardState(
+export function checkRecoveredHardState(
   { hardStates }: GroundTruth,
   { id, number }: WatchedReplica,
   found: HardState | undefined,
@@ -97,13 +97,13 @@ export function recoversHardState(
 }
 
 /** R12, §5.4.1: a vote goes only to a candidate whose log is at least as up to date as the voter's. */
-export function votesForUpToDateLogs(
+export function checkCandidateUpToDate(
   truth: GroundTruth,
   { id }: WatchedReplica,
-  { message, handed, inputs }: { message: Message; handed: ObservedNode["handed"]; inputs: number },
+  { message, handed, inputs }: { message: Message; handed: ObservedNode["readyLog"]; inputs: number },
 ): void {
   if (message.type !== "RequestVoteResponse" || !message.voteGranted) return;
-  const candidate = truth.candidateLogs.get(keyOf(message.term, truth.numbers.get(message.to) ?? -1));
+  const candidate = truth.candidateLogs.get(packKey(message.term, truth.replicaNumbers.get(message.to) ?? -1));
   // With several inputs in one Ready the log may have grown since the vote.
   if (candidate === undefined || inputs > 1) return;
   const { lastIndex, lastTerm } = candidate;
@@ -118,22 +118,22 @@ export function votesForUpToDateLogs(
 }
 
 /** R2, §5.1: a candidate that retries gets the same vote again, because the response may have been lost. */
-export function repeatsItsVote(
+export function checkVoteIdempotent(
   { id }: WatchedReplica,
   { running, message, request }: { running: ObservedNode; message: Message; request: Message | undefined },
 ): void {
   if (message.type !== "RequestVoteResponse" || message.voteGranted || request?.type !== "RequestVote") return;
-  const { node, handed } = running;
+  const { node, readyLog: handed } = running;
   const { term, from, lastLogIndex: index, lastLogTerm } = request;
-  const asked = request.to === id && term === node.term && message.to === from && node.votedFor === from;
+  const isRepeatedRequest = request.to === id && term === node.term && message.to === from && node.votedFor === from;
   // The vote no longer matters if a leader has been elected, or has extended the log, in the meantime.
-  if (!asked || node.leader !== undefined || handed.lastTerm > lastLogTerm) return;
+  if (!isRepeatedRequest || node.leader !== undefined || handed.lastTerm > lastLogTerm) return;
   if (handed.lastTerm === lastLogTerm && handed.lastIndex > index) return;
   violated("R2 a vote is repeated", `${id} rejected ${from}'s repeated request after voting for it in term ${term}`);
 }
 
 /** R22, §8: without a lease, a leader may confirm a read immediately only if it forms a quorum with the requester. */
-export function confirmsReads(
+export function checkReadConfirmation(
   { id }: WatchedReplica,
   { node }: ObservedNode,
   { request, messages }: { request: Message | undefined; messages: readonly Message[] },
@@ -146,17 +146,17 @@ export function confirmsReads(
 }
 
 /** Records the end of a candidate's log, which cannot change during the candidacy. */
-export function noteCandidate(truth: GroundTruth, { number }: WatchedReplica, message: Message): void {
+export function recordCandidateLog(truth: GroundTruth, { number }: WatchedReplica, message: Message): void {
   if (message.type !== "RequestVote") return;
   const { lastLogIndex: lastIndex, lastLogTerm: lastTerm, term } = message;
-  truth.candidateLogs.set(keyOf(term, number), { lastIndex, lastTerm });
+  truth.candidateLogs.set(packKey(term, number), { lastIndex, lastTerm });
 }
 
 /** R18: a message from an older term may cause a response, but no state change. */
-export function staleMessagesChangeNothing(
-  { matches, numbers }: GroundTruth,
+export function checkStaleMessageIgnored(
+  { matchIndexes: matches, replicaNumbers: numbers }: GroundTruth,
   { id }: WatchedReplica,
-  { running: { node, seen }, message }: { running: ObservedNode; message: Message },
+  { running: { node, lastState: seen }, message }: { running: ObservedNode; message: Message },
 ): void {
   if (message.term >= seen.term) return;
   const match = node.matchIndexOf(message.from) ?? 0;
@@ -167,7 +167,7 @@ export function staleMessagesChangeNothing(
     node.lastIndex === seen.lastIndex &&
     node.commitIndex === seen.commitIndex &&
     node.electionElapsedTicks === seen.electionElapsedTicks &&
-    (match === 0 || match === matches.get(keyOf(node.term, numbers.get(message.from) ?? -1)));
+    (match === 0 || match === matches.get(packKey(node.term, numbers.get(message.from) ?? -1)));
   if (!same) {
     const what = `${message.type} of term ${message.term} from ${message.from}`;
     violated("R18 stale messages change nothing", `${what} changed ${id}, which is in term ${seen.term}`);
@@ -177,7 +177,7 @@ export function staleMessagesChangeNothing(
 /**
  * R18, R11, Figure 2: the sender has reached the message's term, and has persisted the state that the message confirms.
  */
-export function promisesAreDurable({ id, durable, running }: WatchedReplica, message: Message): void {
+export function checkPersistedBeforeSend({ id, durable, running }: WatchedReplica, message: Message): void {
   const term = running?.node.term ?? 0;
   if (!mayCarryTerm(message, term)) {
     violated(
@@ -188,17 +188,20 @@ export function promisesAreDurable({ id, durable, running }: WatchedReplica, mes
   const promise = durabilityPromisedBy(message);
   if (promise === undefined) return;
   const { currentTerm = 0, votedFor } = durable.hardState ?? {};
-  if (currentTerm < promise.term) broken(message, `its durable term is ${currentTerm}`);
+  if (currentTerm < promise.term) throwNotDurable(message, `its durable term is ${currentTerm}`);
   // Skip messages from an earlier term: a later leader may have replaced their entries before they were written.
   if (currentTerm > promise.term) return;
   if (promise.votedFor !== undefined && promise.votedFor !== votedFor) {
-    broken(message, `its durable vote is for ${votedFor ?? "nobody"}`);
+    throwNotDurable(message, `its durable vote is for ${votedFor ?? "nobody"}`);
   }
   // Also skip a former candidate's request: it can no longer win, and the term's leader may have truncated its log.
   const campaigns = running?.node.role === "candidate" && term === message.term;
   if (message.type === "RequestVote" && !campaigns) return;
   if ((promise.lastIndex ?? 0) > durable.log.lastIndex) {
-    broken(message, `that refers to entry ${promise.lastIndex}, and its durable log ends at ${durable.log.lastIndex}`);
+    throwNotDurable(
+      message,
+      `that refers to entry ${promise.lastIndex}, and its durable log ends at ${durable.log.lastIndex}`,
+    );
   }
 }
 
@@ -209,7 +212,7 @@ function mayCarryTerm(message: Message, senderTerm: number): boolean {
   return message.type === "PreVoteResponse" && message.voteGranted;
 }
 
-function broken(message: Message, detail: string): never {
+function throwNotDurable(message: Message, detail: string): never {
   const what = `${message.from} sent ${message.type} of term ${message.term} to ${message.to}`;
   violated("R11 promises are durable", `${what}, but ${detail}`);
 }

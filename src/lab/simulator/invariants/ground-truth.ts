@@ -21,18 +21,18 @@ export interface CommittedEntry {
 
 export interface GroundTruth {
   /** Replica numbers by id. */
-  readonly numbers: Map<string, number>;
+  readonly replicaNumbers: Map<string, number>;
   readonly leaderOf: Map<Term, string>;
   /** The candidate of every vote that was sent, keyed by term and voter. */
   readonly votes: Map<number, string>;
   /** The end of each candidate's log when it requested votes, keyed by term and candidate. */
   readonly candidateLogs: Map<number, { readonly lastIndex: LogIndex; readonly lastTerm: Term }>;
   /** The hash of the log up to each entry, keyed by term and index. */
-  readonly prefixes: Map<number, number>;
+  readonly prefixHashes: Map<number, number>;
   /** The newest synced hard state of each replica. */
   readonly hardStates: Map<number, HardState>;
   /** The highest matchIndex that a leader has recorded, keyed by term and follower. */
-  readonly matches: Map<number, LogIndex>;
+  readonly matchIndexes: Map<number, LogIndex>;
   /** The committed entries. The one with index i is at position i - 1. */
   readonly committed: CommittedEntry[];
   /** The committed memberships, oldest first, each from its index on. */
@@ -43,13 +43,13 @@ export interface GroundTruth {
 
 export function newGroundTruth(nodes: readonly string[], firstMembership: Membership): GroundTruth {
   return {
-    numbers: new Map(nodes.map((id, number) => [id, number])),
+    replicaNumbers: new Map(nodes.map((id, number) => [id, number])),
     leaderOf: new Map(),
     votes: new Map(),
     candidateLogs: new Map(),
-    prefixes: new Map(),
+    prefixHashes: new Map(),
     hardStates: new Map(),
-    matches: new Map(),
+    matchIndexes: new Map(),
     committed: [],
     memberships: [{ index: 0, membership: firstMembership }],
     membershipEntries: new Map(),
@@ -57,12 +57,12 @@ export function newGroundTruth(nodes: readonly string[], firstMembership: Member
 }
 
 /** Packs two numbers, such as a term and a replica number, into one map key. Both must be below 2^26. */
-export function keyOf(one: number, other: number): number {
+export function packKey(one: number, other: number): number {
   return one * 0x4000000 + other;
 }
 
-/** Extracts the replica number from `keyOf(term, replica)`. */
-export function replicaOf(key: number): number {
+/** Extracts the replica number from `packKey(term, replica)`. */
+export function unpackReplica(key: number): number {
   return key % 0x4000000;
 }
 

@@ -16,7 +16,7 @@ import { violated } from "./ground-truth.ts";
 const ROUNDING_MS = 1.001;
 
 /** The record of one leader's proposals in one term. */
-interface Tenure {
+interface LeaderTerm {
   /** The true (undrifted) time at which each entry was proposed. */
   readonly proposedAt: Map<LogIndex, number>;
   readonly orphanLeaseMs: number;
@@ -31,7 +31,7 @@ export class KeyLeaseRules {
   readonly #log: ModelLog;
   readonly #clocks: RunSettings["clocks"];
   readonly #speedMax: number;
-  readonly #tenures = new Map<Term, Tenure>();
+  readonly #tenures = new Map<Term, LeaderTerm>();
   /** For each key lease, the true times of the put that set its deadline and of the entry that detached its key. */
   #leases = new Map<LeaseId, { readonly deadlineMs: number; readonly putAt: number; orphanedAt?: number }>();
 
@@ -44,7 +44,7 @@ export class KeyLeaseRules {
   proposed({ id, running, clock, limits }: SimulatedMember, bytes: Uint8Array, index: LogIndex | undefined): void {
     if (running?.node.role !== "leader") return;
     const { term } = running.node;
-    const tenure: Tenure = this.#tenures.get(term) ?? {
+    const tenure: LeaderTerm = this.#tenures.get(term) ?? {
       proposedAt: new Map(),
       orphanLeaseMs: limitsOf({ limits }).orphanLeaseMs,
       expiryIndex: 0,
@@ -80,8 +80,8 @@ export class KeyLeaseRules {
       const ended = this.#leases.has(id) ? undefined : before.get(id);
       if (ended === undefined) continue;
       const { putAt, orphanedAt = Number.POSITIVE_INFINITY } = ended;
-      const leftOf = (ms: number, since: number) => ms - (now - since) * this.#speedMax;
-      const leftMs = Math.min(leftOf(1000 * ttlSeconds, putAt), leftOf(tenure.orphanLeaseMs, orphanedAt));
+      const remainingMs = (ms: number, since: number) => ms - (now - since) * this.#speedMax;
+      const leftMs = Math.min(remainingMs(1000 * ttlSeconds, putAt), remainingMs(tenure.orphanLeaseMs, orphanedAt));
       if (leftMs > ROUNDING_MS)
         violated("no lease ends early", `entry ${index} expires key lease ${id} ${Math.floor(leftMs)} ms too early`);
     }

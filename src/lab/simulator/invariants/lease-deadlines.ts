@@ -69,7 +69,7 @@ interface Renewal {
 }
 
 /** The TTL of an ordinary lease. As in etcd, it is at least one and a half election timeouts. */
-export function ordinarySeconds(ttlSeconds: number, electionMs: number): number {
+export function effectiveTtlSeconds(ttlSeconds: number, electionMs: number): number {
   return Math.max(ttlSeconds, Math.ceil((1.5 * electionMs) / 1000));
 }
 
@@ -82,9 +82,11 @@ export class LeaseDeadlines {
   readonly #leases = new Map<LeaseId, TimedLease>();
   /** The last pending renewal of each lease. */
   readonly #renewals = new Map<LeaseId, Renewal>();
-  /** The proposals since the last call of `ticked` or `turned`. Those that Raft rejected have no index. */
+  /**
+   * The proposals since the last call of `checkOverdue` or `afterIteration`. Those that Raft rejected have no index.
+   */
   readonly #proposals: { readonly bytes: Uint8Array; readonly index: LogIndex | undefined }[] = [];
-  /** The applied index and the time at the last call of `ticked` or `turned`. */
+  /** The applied index and the time at the last call of `checkOverdue` or `afterIteration`. */
   #appliedIndex: LogIndex;
   #activeAt = Number.POSITIVE_INFINITY;
   /** The revocations that this leader has appended, and when Raft last rejected one. */
@@ -105,7 +107,7 @@ export class LeaseDeadlines {
 
   /**
    * Checks that a renewal is not acknowledged while a checkpoint exists, from which the next leader would restore a
-   * shorter TTL. Must be called before `turned`.
+   * shorter TTL. Must be called before `afterIteration`.
    */
   renewalAnswered(id: LeaseId): void {
     if (this.#hasCheckpoint(id, this.#appliedIndex) && this.#hasCheckpoint(id, this.#leader.replica.appliedIndex))
@@ -120,7 +122,7 @@ export class LeaseDeadlines {
   }
 
   /** Called after each event loop iteration, in which the leader responds to renewals before it applies entries. */
-  turned(now: number): void {
+  afterIteration(now: number): void {
     const appliedBefore = this.#appliedIndex;
     this.#advance(now);
     for (const [id, renewal] of this.#renewals) {
@@ -131,7 +133,7 @@ export class LeaseDeadlines {
   }
 
   /** Checks that no revocation and no checkpoint is overdue. Throws RuleBroken. */
-  ticked(now: number): void {
+  checkOverdue(now: number): void {
     this.#advance(now);
     const inFlight = this.#revocations.filter(({ index }) => index > this.#appliedIndex);
     if (inFlight.length >= this.#settings.leaseBatchSize || now === this.#refusedAt) return;
@@ -139,15 +141,18 @@ export class LeaseDeadlines {
       // A client's revocation may have been appended before the grant was applied.
       if (inFlight.some((revocation) => revocation.id === id) || isBlocked === true) continue;
       if (now > deadline + ROUNDING_MS) {
-        violated("no lease ends late", this.#overdue(`the revocation of lease ${id}`, now - deadline));
+        violated("no lease ends late", this.#overdueMessage(`the revocation of lease ${id}`, now - deadline));
       }
       if (now > checkpointDue + ROUNDING_MS) {
-        violated("long leases are checkpointed", this.#overdue(`a checkpoint of lease ${id}`, now - checkpointDue));
+        violated(
+          "long leases are checkpointed",
+          this.#overdueMessage(`a checkpoint of lease ${id}`, now - checkpointDue),
+        );
       }
     }
   }
 
-  #overdue(what: string, ms: number): string {
+  #overdueMessage(what: string, ms: number): string {
     return `the leader of term ${this.term} has not proposed ${what}, which was due ${Math.ceil(ms)} ms ago by its clock`;
   }
 
@@ -168,9 +173,9 @@ export class LeaseDeadlines {
     const { term, state } = this.#log.at(appliedIndex);
     const isAlive = state.leases.some((granted) => granted.id === id) && lease?.revocationIndex === 0;
     if (!isAlive && node.ledAt < arrivedAt) return false;
-    const awaited = Math.max(commitIndex, lease?.checkpointIndex ?? 0);
+    const requiredIndex = Math.max(commitIndex, lease?.checkpointIndex ?? 0);
     const hasCheckpoint = this.#hasCheckpoint(id, appliedIndex);
-    return term === this.term && appliedIndex >= awaited && !hasCheckpoint && node.leadsByClock(now);
+    return term === this.term && appliedIndex >= requiredIndex && !hasCheckpoint && node.leadsByClock(now);
   }
 
   /** A key lease's stored deadline counts as a checkpoint, because the next leader would use it too. */
@@ -182,7 +187,7 @@ export class LeaseDeadlines {
   /** Processes the pauses, applied entries and proposals since the previous call. */
   #advance(now: number): void {
     this.#allowForPause(now);
-    while (this.#appliedIndex < this.#leader.replica.appliedIndex) this.#applied(++this.#appliedIndex, now);
+    while (this.#appliedIndex < this.#leader.replica.appliedIndex) this.#onApplied(++this.#appliedIndex, now);
     for (const { bytes, index } of this.#proposals.splice(0)) {
       const command = decodeProposal(bytes);
       if (command?.type === "lease-revoke") this.#revocationProposed(command.id, { index, now });
@@ -202,10 +207,10 @@ export class LeaseDeadlines {
     }
   }
 
-  #applied(index: LogIndex, now: number): void {
+  #onApplied(index: LogIndex, now: number): void {
     const { term, command, result, state } = this.#log.at(index);
     if (term !== this.term) return;
-    if (this.#log.at(index - 1).term !== term) this.#takeOver(state.leases, now);
+    if (this.#log.at(index - 1).term !== term) this.#inheritLeases(state.leases, now);
     if (result === undefined) return;
     if ("refused" in result) {
       const lease = command?.type === "lease-revoke" ? this.#leases.get(command.id) : undefined;
@@ -215,32 +220,32 @@ export class LeaseDeadlines {
     if (command?.type === "alarm" && command.action === "deactivate") {
       for (const lease of this.#leases.values()) lease.isBlocked = false;
     }
-    if (command?.type === "lease-grant") this.#begin(command, { leftMs: 1000 * command.ttlSeconds, now });
+    if (command?.type === "lease-grant") this.#trackLease(command, { leftMs: 1000 * command.ttlSeconds, now });
     if (command?.type === "lease-revoke") this.#leases.delete(command.id);
     for (const lease of state.leases) {
       if (lease.deadlineMs !== undefined || this.#leases.has(lease.id)) continue;
-      this.#begin(lease, { leftMs: 1000 * this.#secondsOf(lease) + 1, now });
+      this.#trackLease(lease, { leftMs: 1000 * this.#effectiveTtl(lease) + 1, now });
     }
   }
 
-  #takeOver(leases: readonly Lease[], now: number): void {
+  #inheritLeases(leases: readonly Lease[], now: number): void {
     for (const lease of leases) {
       if (lease.deadlineMs !== undefined) continue;
-      const seconds = lease.remainingSeconds > 0 ? lease.remainingSeconds : this.#secondsOf(lease);
-      this.#begin(lease, { leftMs: 1000 * seconds + this.#settings.electionMs, now });
+      const seconds = lease.remainingSeconds > 0 ? lease.remainingSeconds : this.#effectiveTtl(lease);
+      this.#trackLease(lease, { leftMs: 1000 * seconds + this.#settings.electionMs, now });
     }
   }
 
-  #secondsOf({ ttlSeconds }: Pick<Lease, "ttlSeconds">): number {
-    return ordinarySeconds(ttlSeconds, this.#settings.electionMs);
+  #effectiveTtl({ ttlSeconds }: Pick<Lease, "ttlSeconds">): number {
+    return effectiveTtlSeconds(ttlSeconds, this.#settings.electionMs);
   }
 
-  #begin(
+  #trackLease(
     { id, ttlSeconds }: Pick<Lease, "id" | "ttlSeconds">,
     { leftMs, now }: { readonly leftMs: number; readonly now: number },
   ): void {
     const { leaseCheckpointMs } = this.#settings;
-    const ttlMs = 1000 * this.#secondsOf({ ttlSeconds });
+    const ttlMs = 1000 * this.#effectiveTtl({ ttlSeconds });
     const checkpointDue = 1000 * ttlSeconds > leaseCheckpointMs ? now + leaseCheckpointMs : Number.POSITIVE_INFINITY;
     this.#leases.set(id, { ttlMs, deadline: now + leftMs, checkpointDue, checkpointIndex: 0, revocationIndex: 0 });
   }

@@ -3,7 +3,7 @@ import type { CoverageCounter } from "../coverage.ts";
 import { violated } from "./ground-truth.ts";
 import type { LiveMember } from "./store-rules.ts";
 
-interface Promised {
+interface LeaseGuarantee {
   /** The time of the first acknowledgement. */
   readonly since: number;
   /** The earliest allowed expiry in virtual ms, counted from when the holder sent its request. */
@@ -13,8 +13,8 @@ interface Promised {
 }
 
 /** The expiry times that lease holders may rely on. */
-export class LeasePromises {
-  readonly #promises = new Map<number, Promised>();
+export class LeaseGuarantees {
+  readonly #guarantees = new Map<number, LeaseGuarantee>();
   readonly #revoked = new Set<number>();
   /** The maximum drift of a member's clock, which a holder must allow for. */
   readonly #clockDriftMax: number;
@@ -26,47 +26,47 @@ export class LeasePromises {
   }
 
   /** Records a grant or renewal of `seconds`, requested at `askedAt`. */
-  promised(
+  recordAcknowledged(
     lease: number,
     { askedAt, seconds, now }: { readonly askedAt: number; readonly seconds: number; readonly now: number },
   ): void {
     if (this.#revoked.has(lease)) return;
     const until = askedAt + (1000 * seconds) / (1 + this.#clockDriftMax);
-    const known = this.#promises.get(lease);
-    if (known === undefined) this.#promises.set(lease, { since: now, until, seenAt: new WeakSet() });
+    const known = this.#guarantees.get(lease);
+    if (known === undefined) this.#guarantees.set(lease, { since: now, until, seenAt: new WeakSet() });
     else known.until = Math.max(known.until, until);
   }
 
   /** Returns the earliest allowed expiry of a lease, or 0 if there is no such guarantee. */
   until(lease: number): number {
-    return this.#promises.get(lease)?.until ?? 0;
+    return this.#guarantees.get(lease)?.until ?? 0;
   }
 
   /** Records that the holder is revoking the lease, which may then disappear at any time. */
-  revoked(lease: number): void {
-    this.#promises.delete(lease);
+  recordRevocation(lease: number): void {
+    this.#guarantees.delete(lease);
     this.#revoked.add(lease);
   }
 
   /** Checks a "lease not found" response to a renewal that was sent at `askedAt`. */
-  missing(lease: number, { askedAt, now }: { readonly askedAt: number; readonly now: number }): void {
-    const promise = this.#promises.get(lease);
-    if (promise !== undefined && promise.since <= askedAt && now < promise.until) {
+  checkNotFound(lease: number, { askedAt, now }: { readonly askedAt: number; readonly now: number }): void {
+    const guarantee = this.#guarantees.get(lease);
+    if (guarantee !== undefined && guarantee.since <= askedAt && now < guarantee.until) {
       violated("no lease ends early", `lease ${lease} could not be renewed`);
     }
   }
 
   /** Checks that no member has expired a lease too early. */
-  requireKept(members: readonly LiveMember[], now: number): void {
-    for (const [lease, { until, seenAt }] of this.#promises) {
+  checkNoEarlyExpiry(members: readonly LiveMember[], now: number): void {
+    for (const [lease, { until, seenAt }] of this.#guarantees) {
       for (const { id, running } of members) {
-        const isThere = running.replica.watchable.store.lease(BigInt(lease)) !== undefined;
-        if (isThere) seenAt.add(running);
+        const exists = running.replica.watchable.store.lease(BigInt(lease)) !== undefined;
+        if (exists) seenAt.add(running);
         else if (seenAt.has(running)) {
           if (now < until)
             violated("no lease ends early", `lease ${lease} expired ${until - now} ms too early on ${id}`);
-          this.#coverage.note("lease ended in time");
-          this.#promises.delete(lease);
+          this.#coverage.increment("lease ended in time");
+          this.#guarantees.delete(lease);
           break;
         }
       }

@@ -15,19 +15,22 @@ interface Version {
   readonly kv: StoredKeyValue | undefined;
 }
 
-/** The revision history of one run. Stores must not be compacted beyond `next`, or revisions would go unrecorded. */
+/**
+ * The revision history of one run. Stores must not be compacted beyond `nextRevision`, or revisions would go
+ * unrecorded.
+ */
 export class Ledger {
   readonly #events = new Map<number, readonly KeyEvent[]>();
   readonly #versions = new Map<string, Version[]>();
   /** The values of #versions in the order of their keys, unless keys were added since. */
   #ordered: readonly (readonly Version[])[] = [];
-  #next = 2;
+  #nextRevision = 2;
   /** How far the history of a store has been compared. */
   readonly #compared = new WeakMap<Store, number>();
 
   /** The first revision that has not been recorded yet. */
-  get next(): number {
-    return this.#next;
+  get nextRevision(): number {
+    return this.#nextRevision;
   }
 
   /** The changes of a known revision, in order. */
@@ -47,7 +50,7 @@ export class Ledger {
   }
 
   /** Whether a revision put or deleted a key. */
-  changes(key: string, revision: number): boolean {
+  changesKey(key: string, revision: number): boolean {
     return this.at(revision).some(({ kv }) => decodeText(kv.key) === key);
   }
 
@@ -62,7 +65,7 @@ export class Ledger {
         if (decodeText(kv.key) >= FIRST_KEY_OF_CALLS) continue;
         const value = decodeText(kv.value);
         if (type === "put" && seen.has(value))
-          broken("no put happens twice", `${value} was put again at revision ${revision}`);
+          throwViolation("no put happens twice", `${value} was put again at revision ${revision}`);
         if (type === "put") seen.add(value);
       }
     }
@@ -73,16 +76,18 @@ export class Ledger {
    * Reads a member's new revisions, or all of them. Records unknown revisions and compares known ones. Throws
    * RuleBroken.
    */
-  take(store: Store, { isWhole = false } = {}): void {
+  recordHistory(store: Store, { isWhole = false } = {}): void {
     let expected = Math.max(2, store.compactRevision, isWhole ? 0 : (this.#compared.get(store) ?? 0));
     this.#compared.set(store, store.revision + 1);
     for (const { revision, events } of store.history({ from: expected, to: store.revision })) {
-      if (revision !== expected) broken("revisions have no gaps", `expected revision ${expected}, got ${revision}`);
+      if (revision !== expected)
+        throwViolation("revisions have no gaps", `expected revision ${expected}, got ${revision}`);
       expected++;
-      if (revision < this.#next) this.#compare(revision, events);
-      else this.#note(revision, events);
+      if (revision < this.#nextRevision) this.#compare(revision, events);
+      else this.#recordRevision(revision, events);
     }
-    if (expected <= store.revision) broken("revisions have no gaps", `the revisions from ${expected} on are missing`);
+    if (expected <= store.revision)
+      throwViolation("revisions have no gaps", `the revisions from ${expected} on are missing`);
   }
 
   /**
@@ -104,12 +109,12 @@ export class Ledger {
       if (kv !== undefined) expected.push(kv);
     }
     const found = store.range({ ...ALL_KEYS, revision: at });
-    if (!("kvs" in found)) broken("what was not compacted can be read", `revision ${at}: ${found.refused}`);
-    const difference = firstDifference(expected, found.kvs, { isSame: isSameKv, lineOf: lineOfKv });
-    if (difference !== undefined) broken("reads of the past see the past", `at revision ${at}: ${difference}`);
+    if (!("kvs" in found)) throwViolation("what was not compacted can be read", `revision ${at}: ${found.refused}`);
+    const difference = firstDifference(expected, found.kvs, { isSame: isSameKv, lineOf: formatKv });
+    if (difference !== undefined) throwViolation("reads of the past see the past", `at revision ${at}: ${difference}`);
     const counted = store.range({ ...ALL_KEYS, revision: at, countOnly: true });
     if ("count" in counted && counted.count === expected.length) return;
-    broken("reads of the past see the past", `at revision ${at} the count of keys is not ${expected.length}`);
+    throwViolation("reads of the past see the past", `at revision ${at} the count of keys is not ${expected.length}`);
   }
 
   #inOrderOfKeys(): readonly (readonly Version[])[] {
@@ -119,26 +124,30 @@ export class Ledger {
   }
 
   #compare(revision: number, events: readonly KeyEvent[]): void {
-    const difference = firstDifference(this.at(revision), events, { isSame: isSameEvent, lineOf: lineOfEvent });
-    if (difference !== undefined) broken("a revision is the same everywhere", `revision ${revision}: ${difference}`);
+    const difference = firstDifference(this.at(revision), events, { isSame: isSameEvent, lineOf: formatEvent });
+    if (difference !== undefined)
+      throwViolation("a revision is the same everywhere", `revision ${revision}: ${difference}`);
   }
 
-  #note(revision: number, events: readonly KeyEvent[]): void {
-    for (const event of events) this.#noteEvent(revision, event);
+  #recordRevision(revision: number, events: readonly KeyEvent[]): void {
+    for (const event of events) this.#recordEvent(revision, event);
     this.#events.set(revision, events);
-    this.#next = revision + 1;
+    this.#nextRevision = revision + 1;
   }
 
-  #noteEvent(revision: number, { type, kv }: KeyEvent): void {
+  #recordEvent(revision: number, { type, kv }: KeyEvent): void {
     const key = decodeText(kv.key);
     const before = this.versionOf(key, revision);
     if (type === "delete" && before === undefined)
-      broken("generations", `revision ${revision} deletes ${key}, which does not exist`);
+      throwViolation("generations", `revision ${revision} deletes ${key}, which does not exist`);
     const version = 1 + (before?.version ?? 0);
     const createRevision = before?.createRevision ?? revision;
     const isRight = kv.modRevision === revision && kv.version === version && kv.createRevision === createRevision;
     if (type === "put" && !isRight)
-      broken("generations", `${lineOfKv(kv)} should have version ${version} and create revision ${createRevision}`);
+      throwViolation(
+        "generations",
+        `${formatKv(kv)} should have version ${version} and create revision ${createRevision}`,
+      );
     const versions = this.#versions.get(key) ?? [];
     versions.push({ revision, kv: type === "put" ? kv : undefined });
     this.#versions.set(key, versions);
@@ -157,7 +166,7 @@ export function requireLeasesOfKeys(store: Store): void {
   for (const { key, lease } of "kvs" in found ? found.kvs : []) {
     if (lease === 0n) continue;
     if (store.lease(lease) === undefined)
-      broken("the keys of a lease end with it", `${decodeText(key)} outlived lease ${lease}`);
+      throwViolation("the keys of a lease end with it", `${decodeText(key)} outlived lease ${lease}`);
     attached.set(lease, [...(attached.get(lease) ?? []), decodeText(key)]);
   }
   for (const { id } of store.leases()) {
@@ -166,17 +175,17 @@ export function requireLeasesOfKeys(store: Store): void {
       isSame: Object.is,
       lineOf: String,
     });
-    if (difference !== undefined) broken("a lease knows its keys", `lease ${id}: ${difference}`);
+    if (difference !== undefined) throwViolation("a lease knows its keys", `lease ${id}: ${difference}`);
   }
 }
 
 /** Formats a key-value pair with all its metadata as one line. */
-export function lineOfKv({ key, value, createRevision, modRevision, version, lease }: StoredKeyValue): string {
+export function formatKv({ key, value, createRevision, modRevision, version, lease }: StoredKeyValue): string {
   return `${decodeText(key)}=${decodeText(value)} create ${createRevision} mod ${modRevision} version ${version} lease ${lease}`;
 }
 
-function lineOfEvent({ type, kv }: KeyEvent): string {
-  return `${type} ${lineOfKv(kv)}`;
+function formatEvent({ type, kv }: KeyEvent): string {
+  return `${type} ${formatKv(kv)}`;
 }
 
 export function isSameKv(one: StoredKeyValue, other: StoredKeyValue): boolean {
@@ -219,9 +228,9 @@ function firstDifference<Item>(
 function requireRefused(store: Store, { at, reason }: { readonly at: number; readonly reason: string }): void {
   const found = store.range({ ...ALL_KEYS, revision: at });
   if ("refused" in found && found.refused === reason) return;
-  broken("reads outside of the history are refused", `a read at revision ${at} did not fail with ${reason}`);
+  throwViolation("reads outside of the history are refused", `a read at revision ${at} did not fail with ${reason}`);
 }
 
-function broken(rule: RuleName, detail: string): never {
+function throwViolation(rule: RuleName, detail: string): never {
   throw new RuleBroken("ghost", rule, detail);
 }

@@ -31,7 +31,7 @@ test("LogImage.store overwrites the conflicting suffix, including membership ent
   assert.deepEqual(image.membershipAt(3).voters, ["n1", "n2"]);
   assert.deepEqual(image.membershipAt(1), first);
   image.store({ snapshot: undefined, entries: [noOp(3, 2)] }, 0);
-  assert.deepEqual([image.lastIndex, image.lastTerm, image.lastChange], [3, 2, 2]);
+  assert.deepEqual([image.lastIndex, image.lastTerm, image.lastMembershipIndex], [3, 2, 2]);
   assert.deepEqual(image.membershipAt(3).voters, ["n1", "n2"]);
 });
 

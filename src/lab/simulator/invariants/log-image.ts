@@ -17,7 +17,7 @@ export class LogImage {
   /** The cumulative hash up to each entry. Equal hashes mean equal prefixes. */
   #hashes: number[] = [];
   /** Indexes of the membership entries, ascending. */
-  #changes: LogIndex[] = [];
+  #membershipIndexes: LogIndex[] = [];
 
   constructor(membership: Membership) {
     this.#base = { index: 0, term: 0, hash: HASH_START, membership };
@@ -39,8 +39,8 @@ export class LogImage {
     return this.#entries;
   }
   /** The index of the last membership entry; that of the base if there is none. */
-  get lastChange(): LogIndex {
-    return this.#changes.at(-1) ?? this.#base.index;
+  get lastMembershipIndex(): LogIndex {
+    return this.#membershipIndexes.at(-1) ?? this.#base.index;
   }
 
   entryAt(index: LogIndex): Entry | undefined {
@@ -55,7 +55,7 @@ export class LogImage {
 
   /** The membership that the entries up to `index` imply. */
   membershipAt(index: LogIndex): Membership {
-    const change = this.#changes.findLast((at) => at <= index);
+    const change = this.#membershipIndexes.findLast((at) => at <= index);
     const entry = change === undefined ? undefined : this.entryAt(change);
     return entry?.type === "membership" ? entry.membership : this.#base.membership;
   }
@@ -80,7 +80,7 @@ export class LogImage {
     for (const entry of entries) {
       this.#hashes.push(hashOfEntry(this.lastHash, entry));
       this.#entries.push(entry);
-      if (entry.type === "membership") this.#changes.push(entry.index);
+      if (entry.type === "membership") this.#membershipIndexes.push(entry.index);
     }
   }
 
@@ -90,7 +90,7 @@ export class LogImage {
     const base = { index, term: snapshot.lastIncludedTerm, hash: this.hashAt(index) ?? Number.NaN };
     this.#entries = this.#entries.slice(index - this.#base.index);
     this.#hashes = this.#hashes.slice(index - this.#base.index);
-    this.#changes = this.#changes.filter((change) => change > index);
+    this.#membershipIndexes = this.#membershipIndexes.filter((change) => change > index);
     this.#base = { ...base, membership: snapshot.membership };
   }
 
@@ -99,7 +99,7 @@ export class LogImage {
     copy.#base = this.#base;
     copy.#entries = [...this.#entries];
     copy.#hashes = [...this.#hashes];
-    copy.#changes = [...this.#changes];
+    copy.#membershipIndexes = [...this.#membershipIndexes];
     return copy;
   }
 
@@ -107,7 +107,7 @@ export class LogImage {
     this.#base = { index, term, hash, membership };
     this.#entries = [];
     this.#hashes = [];
-    this.#changes = [];
+    this.#membershipIndexes = [];
   }
 
   #truncateFrom(index: LogIndex): void {
@@ -115,7 +115,7 @@ export class LogImage {
     if (length >= this.#entries.length) return;
     this.#entries.length = length;
     this.#hashes.length = length;
-    while ((this.#changes.at(-1) ?? 0) >= index) this.#changes.pop();
+    while ((this.#membershipIndexes.at(-1) ?? 0) >= index) this.#membershipIndexes.pop();
   }
 }
 

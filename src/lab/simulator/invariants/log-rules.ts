@@ -9,12 +9,12 @@ import {
   type Term,
 } from "../../../raft/index.ts";
 import { isQuorumOf } from "../quorums.ts";
-import { committedHash, type GroundTruth, keyOf, violated, votersText } from "./ground-truth.ts";
+import { committedHash, type GroundTruth, packKey, violated, votersText } from "./ground-truth.ts";
 import type { LogImage } from "./log-image.ts";
 import type { ObservedNode, WatchedReplica } from "./watched-replica.ts";
 
 /** R8: the commit index only grows, within the log. */
-export function commitGrows({ id }: WatchedReplica, { node, seen }: ObservedNode): void {
+export function checkCommitIndex({ id }: WatchedReplica, { node, lastState: seen }: ObservedNode): void {
   const { commitIndex, lastIndex } = node;
   if (commitIndex < seen.commitIndex) {
     violated("R8 commit index grows", `${id} went from commit index ${seen.commitIndex} back to ${commitIndex}`);
@@ -25,9 +25,9 @@ export function commitGrows({ id }: WatchedReplica, { node, seen }: ObservedNode
 }
 
 /** R4, §5.3: a leader never overwrites or deletes entries of its log. */
-export function leaderAppendOnly(
+export function checkLeaderAppendOnly(
   { id }: WatchedReplica,
-  { node, handed, ledTerm }: ObservedNode,
+  { node, readyLog: handed, leaderTerm: ledTerm }: ObservedNode,
   { entries }: Ready,
 ): void {
   const first = entries[0];
@@ -41,9 +41,9 @@ export function leaderAppendOnly(
  * R14, §5.3: a follower removes entries only when the first of them conflicts, and never one that it knows to be
  * committed.
  */
-export function truncatesOnlyConflicts(
+export function checkTruncation(
   { id, durable }: WatchedReplica,
-  { handed }: ObservedNode,
+  { readyLog: handed }: ObservedNode,
   { ready, inputs }: { ready: Ready; inputs: number },
 ): void {
   const first = ready.entries[0];
@@ -61,17 +61,17 @@ export function truncatesOnlyConflicts(
 }
 
 /** R5, §5.3: entries with the same index and term are equal, and so is everything before them. */
-export function logMatching(
+export function checkLogMatching(
   truth: GroundTruth,
   { id }: WatchedReplica,
-  { handed }: ObservedNode,
+  { readyLog: handed }: ObservedNode,
   { entries }: Ready,
 ): void {
   for (const { index, term } of entries) {
     const hash = handed.hashAt(index) ?? Number.NaN;
-    const key = keyOf(term, index);
-    const known = truth.prefixes.get(key);
-    if (known === undefined) truth.prefixes.set(key, hash);
+    const key = packKey(term, index);
+    const known = truth.prefixHashes.get(key);
+    if (known === undefined) truth.prefixHashes.set(key, hash);
     else if (known !== hash) {
       violated(
         "R5 log matching",
@@ -82,10 +82,10 @@ export function logMatching(
 }
 
 /** R6, §5.4: a new leader has all entries committed in earlier terms. One prefix hash covers all of them. */
-export function leaderCompleteness(
+export function checkLeaderCompleteness(
   { committed }: GroundTruth,
   { id }: WatchedReplica,
-  { node, handed }: ObservedNode,
+  { node, readyLog: handed }: ObservedNode,
 ): void {
   let index = committed.length;
   while (index > 0 && (committed[index - 1]?.committedIn ?? 0) >= node.term) index--;
@@ -100,7 +100,7 @@ export function leaderCompleteness(
 }
 
 /** R6 at commit time: a node that already leads a later term must have the entry. */
-export function laterLeadersHave(
+export function checkLaterLeadersHaveEntry(
   { committed }: GroundTruth,
   index: LogIndex,
   replicas: readonly WatchedReplica[],
@@ -109,7 +109,7 @@ export function laterLeadersHave(
   if (entry === undefined) return;
   for (const { id, running } of replicas) {
     if (running === undefined || running.node.role !== "leader" || running.node.term <= entry.committedIn) continue;
-    if (running.handed.baseIndex < index && running.handed.hashAt(index) !== entry.hash) {
+    if (running.readyLog.baseIndex < index && running.readyLog.hashAt(index) !== entry.hash) {
       violated(
         "R6 leader completeness",
         `entry ${index} was committed while ${id}, leader of the later term ${running.node.term}, did not have it`,
@@ -119,7 +119,7 @@ export function laterLeadersHave(
 }
 
 /** R9, §5.4.2: a leader commits by counting replicas only if the entry is from its own term. */
-export function commitsOwnTerm({ id }: WatchedReplica, { node, handed }: ObservedNode): void {
+export function checkOwnTermCommit({ id }: WatchedReplica, { node, readyLog: handed }: ObservedNode): void {
   const term = handed.termAt(node.commitIndex);
   // An entry without a known term was appended since the last Ready, and so is from the current term.
   if (term !== undefined && term !== node.term) {
@@ -134,7 +134,7 @@ export function commitsOwnTerm({ id }: WatchedReplica, { node, handed }: Observe
  * R10, §5.3: a committed entry is durable on a majority (both, in a joint configuration) of the committing leader's
  * configuration.
  */
-export function commitIsDurable(
+export function checkCommitDurable(
   membership: Membership,
   { index, hash, by }: { index: LogIndex; hash: number; by: string },
   replicas: readonly WatchedReplica[],
@@ -144,24 +144,24 @@ export function commitIsDurable(
     if (durable.log.baseIndex >= index || durable.log.hashAt(index) === hash) holders.add(id);
   }
   if (!isQuorumOf(membership, holders)) {
-    const on = [...holders].join(" ") || "(none)";
+    const holderNames = [...holders].join(" ") || "(none)";
     const quorum = votersText(membership);
     violated(
       "R10 commit is durable on a quorum",
-      `${by} committed entry ${index}, durable only on ${on}; voters are ${quorum}`,
+      `${by} committed entry ${index}, durable only on ${holderNames}; voters are ${quorum}`,
     );
   }
 }
 
 /** R13, Figure 2: matchIndex never decreases within a term, except for a learner that has lost its log. */
-export function matchGrows(
-  { matches }: GroundTruth,
+export function checkMatchIndexMonotonic(
+  { matchIndexes: matches }: GroundTruth,
   { id }: WatchedReplica,
   { node, follower }: { node: ObservedNode["node"]; follower: WatchedReplica | undefined },
 ): void {
   const match = follower && node.matchIndexOf(follower.id);
   if (follower === undefined || match === undefined) return;
-  const key = keyOf(node.term, follower.number);
+  const key = packKey(node.term, follower.number);
   const before = matches.get(key) ?? 0;
   if (match < before) {
     violated(
@@ -173,25 +173,29 @@ export function matchGrows(
 }
 
 /** A follower that is added again starts without a matchIndex. */
-export function forgetMatches(
-  { matches }: GroundTruth,
-  { node, seen }: ObservedNode,
+export function resetNewMatchIndexes(
+  { matchIndexes: matches }: GroundTruth,
+  { node, lastState: seen }: ObservedNode,
   replicas: readonly WatchedReplica[],
 ): void {
   const before = members(seen.membership);
-  for (const { id, number } of replicas) if (!before.includes(id)) matches.delete(keyOf(node.term, number));
+  for (const { id, number } of replicas) if (!before.includes(id)) matches.delete(packKey(node.term, number));
 }
 
 /** A learner may restart with an empty disk, so its matchIndex is reset. */
-export function forgetMatchOfLearner({ matches, numbers }: GroundTruth, { node }: ObservedNode, id: string): void {
+export function resetLearnerMatchIndex(
+  { matchIndexes: matches, replicaNumbers: numbers }: GroundTruth,
+  { node }: ObservedNode,
+  id: string,
+): void {
   const number = numbers.get(id);
-  if (number !== undefined && !isVoter(node.membership, id)) matches.delete(keyOf(node.term, number));
+  if (number !== undefined && !isVoter(node.membership, id)) matches.delete(packKey(node.term, number));
 }
 
 /** R13, Figure 2: a follower durably holds the leader's entries up to its matchIndex. */
-export function matchIsDurable(
+export function checkMatchIndexDurable(
   { id }: WatchedReplica,
-  { node, handed }: ObservedNode,
+  { node, readyLog: handed }: ObservedNode,
   follower: WatchedReplica | undefined,
 ): void {
   if (follower === undefined) return;
@@ -209,7 +213,11 @@ export function matchIsDurable(
 }
 
 /** R15, §5.3: a follower commits only as far as the message has verified its log. */
-export function commitsOnlyVerified({ id }: WatchedReplica, { node, seen }: ObservedNode, message: Message): void {
+export function checkFollowerCommit(
+  { id }: WatchedReplica,
+  { node, lastState: seen }: ObservedNode,
+  message: Message,
+): void {
   if (message.type !== "AppendEntries" || node.commitIndex <= seen.commitIndex) return;
   const verified = message.prevLogIndex + message.entries.length;
   if (node.commitIndex > verified) {
@@ -221,7 +229,7 @@ export function commitsOnlyVerified({ id }: WatchedReplica, { node, seen }: Obse
 }
 
 /** R7, §5.4.3: no two replicas ever have different entries committed at an index. */
-export function committedIsEqual(truth: GroundTruth, id: string, index: LogIndex, hash: number | undefined): void {
+export function checkCommittedEntry(truth: GroundTruth, id: string, index: LogIndex, hash: number | undefined): void {
   if (index > truth.committed.length) {
     violated("R7 state machine safety", `${id} treats entry ${index} as committed, but no leader committed it`);
   }
@@ -231,7 +239,7 @@ export function committedIsEqual(truth: GroundTruth, id: string, index: LogIndex
 }
 
 /** Records the first commit of an entry, against which all later commits at its index are compared. */
-export function noteCommitted(
+export function recordFirstCommit(
   truth: GroundTruth,
   { index, term, hash, committedIn }: { index: LogIndex; term: Term; hash: number; committedIn: Term },
 ): void {
@@ -241,9 +249,9 @@ export function noteCommitted(
 }
 
 /** R5, R7: a replica's committed prefix equals the committed log. One hash covers the whole prefix. */
-export function committedPrefixIsEqual(truth: GroundTruth, { id, running }: WatchedReplica): void {
+export function checkCommittedPrefix(truth: GroundTruth, { id, running }: WatchedReplica): void {
   if (running === undefined) return;
-  const { handed, handedCommit } = running;
+  const { readyLog: handed, readyCommitIndex: handedCommit } = running;
   if (handedCommit >= handed.baseIndex && handed.hashAt(handedCommit) !== committedHash(truth, handedCommit)) {
     violated(
       "R7 state machine safety",
@@ -253,7 +261,7 @@ export function committedPrefixIsEqual(truth: GroundTruth, { id, running }: Watc
 }
 
 /** D1: a restart recovers the synced log, with or without the write that was in progress. */
-export function recoversWhatWasSynced(
+export function checkRecoveredLog(
   id: string,
   { found, synced, written }: Readonly<Record<"found" | "synced" | "written", LogImage>>,
 ): void {
@@ -266,7 +274,7 @@ export function recoversWhatWasSynced(
  * D2: a member applies an entry only once its own log holds it durably. Otherwise a power loss leaves the store ahead
  * of the log.
  */
-export function appliedIsDurable(truth: GroundTruth, { id, durable }: WatchedReplica, index: LogIndex): void {
+export function checkAppliedDurable(truth: GroundTruth, { id, durable }: WatchedReplica, index: LogIndex): void {
   if (index <= durable.log.baseIndex || durable.log.hashAt(index) === committedHash(truth, index)) return;
   violated("D2 applied entries are durable", `${id} has applied entry ${index}, which its disk doesn't hold yet`);
 }

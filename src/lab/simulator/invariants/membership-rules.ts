@@ -8,14 +8,15 @@ import type { ObservedNode, WatchedReplica } from "./watched-replica.ts";
  * M1: if two configurations can be active at the same time, any two of their quorums intersect. Only a replica with
  * every committed entry can become the leader, so only the configurations of such replicas count.
  */
-export function configurationsOverlap(truth: GroundTruth, replicas: readonly WatchedReplica[]): void {
+export function checkQuorumsOverlap(truth: GroundTruth, replicas: readonly WatchedReplica[]): void {
   const last = truth.committed.length;
   const inUse = [committedMembership(truth)];
   for (const { running } of replicas) {
     // A node that joined later knows no voters until its log names some, so it can't campaign.
     if (running === undefined || running.node.membership.voters.length === 0) continue;
-    const { handed, node } = running;
-    const complete = handed.lastIndex >= last && (last <= handed.baseIndex || isSame(truth, running, last));
+    const { readyLog: handed, node } = running;
+    const complete =
+      handed.lastIndex >= last && (last <= handed.baseIndex || matchesCommittedLog(truth, running, last));
     if (complete && !inUse.includes(node.membership)) inUse.push(node.membership);
   }
   for (const [at, one] of inUse.entries()) {
@@ -30,7 +31,7 @@ export function configurationsOverlap(truth: GroundTruth, replicas: readonly Wat
   }
 }
 
-function isSame({ committed }: GroundTruth, { handed }: ObservedNode, index: number): boolean {
+function matchesCommittedLog({ committed }: GroundTruth, { readyLog: handed }: ObservedNode, index: number): boolean {
   return handed.hashAt(index) === committed[index - 1]?.hash;
 }
 
@@ -38,9 +39,9 @@ function isSame({ committed }: GroundTruth, { handed }: ObservedNode, index: num
  * M2, dissertation §4.1: a leader begins no change while one is uncommitted, nor before an entry of its term is
  * committed.
  */
-export function oneChangeAtATime(
+export function checkOneChangeAtATime(
   { id }: WatchedReplica,
-  { node, handed, ledTerm }: ObservedNode,
+  { node, readyLog: handed, leaderTerm: ledTerm }: ObservedNode,
   { entries }: Ready,
 ): void {
   if (node.role !== "leader" || ledTerm !== node.term) return;
@@ -65,7 +66,7 @@ export function oneChangeAtATime(
 }
 
 /** M3, §6: the configuration in use is the last one in the log. */
-export function usesLastConfiguration({ id }: WatchedReplica, { node, handed }: ObservedNode): void {
+export function checkLatestConfiguration({ id }: WatchedReplica, { node, readyLog: handed }: ObservedNode): void {
   const last = handed.membershipAt(handed.lastIndex);
   if (last !== node.membership && !sameMembership(last, node.membership)) {
     violated(
@@ -76,12 +77,12 @@ export function usesLastConfiguration({ id }: WatchedReplica, { node, handed }: 
 }
 
 /** M5, §6: a leader steps down once its removal from the voters is committed. */
-export function removedLeaderStepsDown({ id }: WatchedReplica, { node, handed }: ObservedNode): void {
+export function checkRemovedLeaderStepsDown({ id }: WatchedReplica, { node, readyLog: handed }: ObservedNode): void {
   if (node.role !== "leader" || isVoter(node.membership, id) || isJoint(node.membership)) return;
-  if (handed.lastChange <= node.commitIndex && handed.lastIndex === node.lastIndex) {
+  if (handed.lastMembershipIndex <= node.commitIndex && handed.lastIndex === node.lastIndex) {
     violated(
       "M5 a removed leader steps down",
-      `${id} is still the leader although its removal at ${handed.lastChange} is committed`,
+      `${id} is still the leader although its removal at ${handed.lastMembershipIndex} is committed`,
     );
   }
 }
@@ -90,7 +91,7 @@ export function removedLeaderStepsDown({ id }: WatchedReplica, { node, handed }:
  * M8, dissertation §3.10: a leader accepts no proposals during a transfer; otherwise its successor might never catch
  * up.
  */
-export function noProposalsDuringTransfer({ id }: WatchedReplica, { node, seen }: ObservedNode): void {
+export function checkNoProposalInTransfer({ id }: WatchedReplica, { node, lastState: seen }: ObservedNode): void {
   if (node.lastIndex <= seen.lastIndex) return;
   const { transferTarget } = node.status();
   if (transferTarget !== undefined) {

@@ -20,11 +20,11 @@ export function requireStore(where: string, found: object, expected: object): vo
 /** Compares the revisions and the leases. Throws RuleBroken. */
 export function requireState(where: string, store: Store, expected: ModelState): void {
   const found = { revision: store.revision, compactRevision: store.compactRevision, leases: store.leases() };
-  requireStore(where, sorted(found), sorted(expected));
+  requireStore(where, withSortedLeases(found), withSortedLeases(expected));
 }
 
 /** The order of a store's leases depends on when it was opened. */
-function sorted(state: ModelState): ModelState {
+function withSortedLeases(state: ModelState): ModelState {
   return { ...state, leases: state.leases.toSorted((one, other) => (one.id < other.id ? -1 : 1)) };
 }
 
@@ -33,14 +33,14 @@ export function differenceOf(found: unknown, expected: unknown, name: string | n
   if (found === expected) return undefined;
   if (!hasFields(found) || !hasFields(expected)) {
     const isSame = found instanceof Uint8Array && expected instanceof Uint8Array && haveSameBytes(found, expected);
-    return isSame ? undefined : `${name} is ${textOf(found)}, in the model ${textOf(expected)}`;
+    return isSame ? undefined : `${name} is ${formatValue(found)}, in the model ${formatValue(expected)}`;
   }
   const inside =
-    Array.isArray(found) && Array.isArray(expected) ? amongElements(found, expected) : amongFields(found, expected);
+    Array.isArray(found) && Array.isArray(expected) ? diffElements(found, expected) : diffFields(found, expected);
   return inside && `${name}.${inside}`;
 }
 
-function amongElements(found: readonly unknown[], expected: readonly unknown[]): string | undefined {
+function diffElements(found: readonly unknown[], expected: readonly unknown[]): string | undefined {
   for (let at = 0; at < Math.max(found.length, expected.length); at++) {
     const difference = differenceOf(found[at], expected[at], at);
     if (difference !== undefined) return difference;
@@ -48,7 +48,7 @@ function amongElements(found: readonly unknown[], expected: readonly unknown[]):
   return undefined;
 }
 
-function amongFields(found: Fields, expected: Fields): string | undefined {
+function diffFields(found: Fields, expected: Fields): string | undefined {
   for (const name in expected) {
     const difference = differenceOf(found[name], expected[name], name);
     if (difference !== undefined) return difference;
@@ -65,10 +65,10 @@ function hasFields(value: unknown): value is Fields {
   return typeof value === "object" && value !== null && !(value instanceof Uint8Array);
 }
 
-function textOf(value: unknown): string {
+function formatValue(value: unknown): string {
   if (value === undefined) return "absent";
   if (value instanceof Uint8Array) return `"${decodeText(value)}"`;
   if (!hasFields(value)) return String(value);
-  const fields = Object.entries(value).map(([name, field]) => `${name}: ${textOf(field)}`);
+  const fields = Object.entries(value).map(([name, field]) => `${name}: ${formatValue(field)}`);
   return `{${fields.join(", ")}}`;
 }

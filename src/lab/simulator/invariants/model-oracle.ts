@@ -26,11 +26,11 @@ import { ProposalRules } from "./proposal-rules.ts";
 import type { LiveMember } from "./store-rules.ts";
 
 /** The oracle's state for one member process. */
-interface Notes {
+interface CheckState {
   /** The applied index at which its state was last compared. */
   comparedAt: LogIndex | undefined;
   /** The entry at which the auth and cluster state were last compared, and the replica's auth object at that time. */
-  above: { readonly entry: ReplayedEntry; readonly auth: object } | undefined;
+  lastAuthCheck: { readonly entry: ReplayedEntry; readonly auth: object } | undefined;
   /** The pending lease renewals of this member's clients, mapped to their lease IDs. */
   readonly renewals: Map<RequestId, bigint>;
   /** The lease deadlines of the last term in which this process was the leader. */
@@ -43,7 +43,7 @@ export class ModelOracle implements DatabaseObserver {
   readonly #keyLeases: KeyLeaseRules;
   #calls: CallRunner | undefined;
   readonly #electionMs: number;
-  readonly #notes = new WeakMap<MemberIncarnation, Notes>();
+  readonly #checkStates = new WeakMap<MemberIncarnation, CheckState>();
   /** The renewals that followers have forwarded, as "follower incarnation request". */
   readonly #forwardedRenewals = new Set<string>();
   /** The first revision of the ledger that is not compared yet. */
@@ -61,7 +61,7 @@ export class ModelOracle implements DatabaseObserver {
     this.#calls = runner;
     return {
       make: (member, request) => runner.make(member, request),
-      chaos: (chaos) => new CallChaos(ports, chaos).atRates(),
+      chaos: (chaos) => new CallChaos(ports, chaos).actionsByRate(),
     };
   }
 
@@ -77,7 +77,7 @@ export class ModelOracle implements DatabaseObserver {
   }
 
   ticked(member: SimulatedMember): void {
-    this.#deadlinesOf(member)?.ticked(member.clock);
+    this.#deadlinesOf(member)?.checkOverdue(member.clock);
     this.#keyLeases.ticked(member);
   }
 
@@ -95,20 +95,20 @@ export class ModelOracle implements DatabaseObserver {
     this.#keyLeases.proposed(member, command, index);
   }
 
-  askedToRenew({ running }: SimulatedMember, request: RequestId, lease: bigint): void {
-    if (running !== undefined) this.#notesOn(running).renewals.set(request, lease);
+  onRenewalRequest({ running }: SimulatedMember, request: RequestId, lease: bigint): void {
+    if (running !== undefined) this.#checkStateOf(running).renewals.set(request, lease);
   }
 
-  turned(member: SimulatedMember, effects: Effects): void {
+  onEffects(member: SimulatedMember, effects: Effects): void {
     const { id, running } = member;
     if (running === undefined) return;
     const live = { id, running };
-    const notes = this.#notesOn(running);
-    for (const message of effects.messages) this.#proposals.sent(message);
-    for (const outcome of effects.outcomes) this.#proposals.concluded(live, outcome);
-    this.#requireAuthAndCluster(live, notes, effects);
-    this.#requireState(live, notes);
-    const { renewals } = notes;
+    const state = this.#checkStateOf(running);
+    for (const message of effects.messages) this.#proposals.checkSent(message);
+    for (const outcome of effects.outcomes) this.#proposals.checkOutcome(live, outcome);
+    this.#requireAuthAndCluster(live, state, effects);
+    this.#requireState(live, state);
+    const { renewals } = state;
     const deadlines = this.#deadlinesOf(member);
     // A member retries a renewal until it gets a response, even after becoming the leader itself.
     for (const lease of renewals.values()) deadlines?.renewalArrived(lease, member.clock);
@@ -117,7 +117,7 @@ export class ModelOracle implements DatabaseObserver {
       if (message.type !== "LeasesAnswered") continue;
       for (const lease of this.#renewedBy(message)) deadlines?.renewalAnswered(lease);
     }
-    deadlines?.turned(member.clock);
+    deadlines?.afterIteration(member.clock);
   }
 
   read({ id, running }: SimulatedMember, request: RangeRequest, found: StoreRangeResult): void {
@@ -128,7 +128,7 @@ export class ModelOracle implements DatabaseObserver {
   }
 
   sweep(members: readonly LiveMember[], ledger: Ledger): void {
-    for (; this.#nextRevision < ledger.next; this.#nextRevision++) {
+    for (; this.#nextRevision < ledger.nextRevision; this.#nextRevision++) {
       const revision = this.#nextRevision;
       const difference = differenceOf(ledger.at(revision), this.#log.eventsOf(revision), "events");
       if (difference !== undefined) violated("events match the model", `revision ${revision}: ${difference}`);
@@ -151,21 +151,21 @@ export class ModelOracle implements DatabaseObserver {
    * Compares the revision numbers and the leases whenever the applied index has changed. Comparing the keys is more
    * expensive, and is left to `sweep`.
    */
-  #requireState({ id, running }: LiveMember, notes: Notes): void {
+  #requireState({ id, running }: LiveMember, state: CheckState): void {
     const { appliedIndex, watchable } = running.replica;
     const { store } = watchable;
-    if (notes.comparedAt === appliedIndex || store.phase === "applying" || store.phase === "replaced") return;
-    notes.comparedAt = appliedIndex;
+    if (state.comparedAt === appliedIndex || store.phase === "applying" || store.phase === "replaced") return;
+    state.comparedAt = appliedIndex;
     requireState(`${id} at index ${appliedIndex}`, store, this.#log.at(appliedIndex).state);
   }
 
   /** Compares the users and the cluster state when they change, and when they were read from a store. */
-  #requireAuthAndCluster({ id, running }: LiveMember, notes: Notes, effects: Effects): void {
+  #requireAuthAndCluster({ id, running }: LiveMember, state: CheckState, effects: Effects): void {
     const { replica } = running;
     const entry = this.#log.at(replica.appliedIndex);
-    const before = notes.above?.auth === replica.auth ? notes.above.entry : undefined;
+    const before = state.lastAuthCheck?.auth === replica.auth ? state.lastAuthCheck.entry : undefined;
     if (entry === before) return;
-    notes.above = { entry, auth: replica.auth };
+    state.lastAuthCheck = { entry, auth: replica.auth };
     const where = `${id} at index ${replica.appliedIndex}`;
     if (entry.access !== before?.access || entry.command?.type === "auth") {
       const { isEnabled, revision, tokenKey, users, roles } = replica.auth;
@@ -183,28 +183,33 @@ export class ModelOracle implements DatabaseObserver {
     const listed = replica.members();
     if (members !== undefined && listed.length > 0) requireStore(where, { members: listed }, { members });
     if (before === undefined) return;
-    const isSilent =
+    const isUnannounced =
       (members !== before.cluster.members && !effects.membersChanged) ||
       (alarms !== before.cluster.alarms && !effects.alarmsChanged);
-    if (isSilent) violated("changes of members and alarms are announced", where);
+    if (isUnannounced) violated("changes of members and alarms are announced", where);
   }
 
   /** Returns the member's lease deadlines, or undefined if it is not the leader. */
   #deadlinesOf({ running, limits }: SimulatedMember): LeaseDeadlines | undefined {
     if (running?.node.role !== "leader") return undefined;
-    const notes = this.#notesOn(running);
-    if (notes.deadlines?.term !== running.node.term) {
+    const state = this.#checkStateOf(running);
+    if (state.deadlines?.term !== running.node.term) {
       const settings = { ...limitsOf({ limits }), electionMs: this.#electionMs };
-      notes.deadlines = new LeaseDeadlines(running, this.#log, settings);
+      state.deadlines = new LeaseDeadlines(running, this.#log, settings);
     }
-    return notes.deadlines;
+    return state.deadlines;
   }
 
-  #notesOn(running: MemberIncarnation): Notes {
-    const known = this.#notes.get(running);
+  #checkStateOf(running: MemberIncarnation): CheckState {
+    const known = this.#checkStates.get(running);
     if (known !== undefined) return known;
-    const notes: Notes = { comparedAt: undefined, above: undefined, renewals: new Map(), deadlines: undefined };
-    this.#notes.set(running, notes);
-    return notes;
+    const state: CheckState = {
+      comparedAt: undefined,
+      lastAuthCheck: undefined,
+      renewals: new Map(),
+      deadlines: undefined,
+    };
+    this.#checkStates.set(running, state);
+    return state;
   }
 }

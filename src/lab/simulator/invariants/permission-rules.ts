@@ -16,7 +16,10 @@ export class Permissions {
   readonly #changes = new Set<Change>([{ isAllowed: false, askedAt: -1, answeredAt: -1 }]);
 
   /** Records a requested change. Call the returned function when the change is acknowledged or rejected. */
-  changing(isAllowed: boolean, askedAt: number): (answer: { readonly now: number; readonly isDone: boolean }) => void {
+  beginChange(
+    isAllowed: boolean,
+    askedAt: number,
+  ): (answer: { readonly now: number; readonly isDone: boolean }) => void {
     const change: Change = { isAllowed, askedAt, answeredAt: undefined };
     this.#changes.add(change);
     return ({ now, isDone }) => {
@@ -29,15 +32,23 @@ export class Permissions {
    * Checks the authorization of a write that was requested at `from` and completed at `to`. There must be a matching
    * permission change that was not definitely superseded before `from`. Throws RuleBroken.
    */
-  require({ isAllowed, from, to }: { readonly isAllowed: boolean; readonly from: number; readonly to: number }): void {
-    const overruledBefore = Math.max(
+  checkWrite({
+    isAllowed,
+    from,
+    to,
+  }: {
+    readonly isAllowed: boolean;
+    readonly from: number;
+    readonly to: number;
+  }): void {
+    const supersededBefore = Math.max(
       ...[...this.#changes].map((change) =>
         change.isAllowed !== isAllowed && (change.answeredAt ?? to) < from ? change.askedAt : Number.NEGATIVE_INFINITY,
       ),
     );
     const mayHold = [...this.#changes].some(
       (change) =>
-        change.isAllowed === isAllowed && change.askedAt <= to && (change.answeredAt ?? to) >= overruledBefore,
+        change.isAllowed === isAllowed && change.askedAt <= to && (change.answeredAt ?? to) >= supersededBefore,
     );
     if (mayHold) return;
     const what = isAllowed ? "applied after its permission was revoked" : "denied after its permission was granted";

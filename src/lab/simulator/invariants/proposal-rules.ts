@@ -7,7 +7,7 @@ import {
   proposalIdOf,
 } from "../../../db/replica/index.ts";
 import type { Entry, LogIndex } from "../../../raft/index.ts";
-import { proposalName } from "../database/member-service.ts";
+import { proposalKey } from "../database/member-service.ts";
 import type { ModelLog } from "../model/model-log.ts";
 import { violated } from "./ground-truth.ts";
 import { requireAnswer } from "./model-difference.ts";
@@ -15,7 +15,7 @@ import type { LiveMember } from "./store-rules.ts";
 
 export class ProposalRules {
   readonly #log: ModelLog;
-  /** The log index of each committed proposal, keyed by `proposalName`. */
+  /** The log index of each committed proposal, keyed by `proposalKey`. */
   readonly #indexes = new Map<string, LogIndex>();
   readonly #refused = new Set<string>();
 
@@ -32,7 +32,7 @@ export class ProposalRules {
     const { objection, command } = this.#log.at(index);
     if (objection !== undefined)
       violated("a leader appends only valid commands", `${command?.type} at ${index} ${objection}`);
-    const name = proposalName(id);
+    const name = proposalKey(id);
     const first = this.#indexes.get(name);
     if (first !== undefined)
       violated("L4 exactly once", `the ${command?.type} at ${first} is committed again at ${index}`);
@@ -41,8 +41,8 @@ export class ProposalRules {
   }
 
   /** Checks the outcome that a member reports for a proposal. Throws RuleBroken. */
-  concluded({ id, running }: LiveMember, outcome: ProposalOutcome): void {
-    const name = proposalName({ member: memberIdOf(id), incarnation: running.incarnation, number: outcome.id });
+  checkOutcome({ id, running }: LiveMember, outcome: ProposalOutcome): void {
+    const name = proposalKey({ member: memberIdOf(id), incarnation: running.incarnation, number: outcome.id });
     if (outcome.type === "refused") {
       this.#refused.add(name);
       this.#requireNoPhantom(name);
@@ -62,11 +62,11 @@ export class ProposalRules {
    * Checks that a leader never rejects a proposal that it has appended, because the follower may then propose it again.
    * Throws RuleBroken.
    */
-  sent(message: PeerMessage): void {
+  checkSent(message: PeerMessage): void {
     if (message.type !== "ProposalsRefused") return;
     const { from, to, incarnation, refusals } = message;
     for (const { id: number } of refusals) {
-      const index = this.#indexes.get(proposalName({ member: memberIdOf(to), incarnation, number }));
+      const index = this.#indexes.get(proposalKey({ member: memberIdOf(to), incarnation, number }));
       if (index === undefined) continue;
       const { term, command } = this.#log.at(index);
       if (term === message.term && !changesMembership(command))

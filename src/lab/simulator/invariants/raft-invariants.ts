@@ -13,7 +13,7 @@ import {
 } from "../../../raft/index.ts";
 import type { CoverageCounter } from "../coverage.ts";
 import * as elections from "./election-rules.ts";
-import { committedHash, type GroundTruth, keyOf, newGroundTruth, replicaOf, violated } from "./ground-truth.ts";
+import { committedHash, type GroundTruth, newGroundTruth, packKey, unpackReplica, violated } from "./ground-truth.ts";
 import type { LogImage } from "./log-image.ts";
 import * as logs from "./log-rules.ts";
 import * as memberships from "./membership-rules.ts";
@@ -27,13 +27,13 @@ export interface RaftInvariantsListener {
   committed(entry: Entry): void;
   /** Called when a process has started. `replica.previous` is the previous process. */
   started(replica: WatchedReplica): void;
-  /** A node has handled an input. `running.seen` still has its previous state. */
-  observed(replica: WatchedReplica, running: ObservedNode, input: NodeInput): void;
-  handedOut(replica: WatchedReplica, running: ObservedNode, ready: Ready): void;
+  /** A node has handled an input. `running.lastState` still has its previous state. */
+  onInput(replica: WatchedReplica, running: ObservedNode, input: NodeInput): void;
+  onReady(replica: WatchedReplica, running: ObservedNode, ready: Ready): void;
   persisted(replica: WatchedReplica, batches: readonly Batch[]): void;
   compacted(replica: WatchedReplica, snapshot: Snapshot): void;
   /** Called periodically to run the checks that are too expensive for every event. */
-  sweepIsDue(): void;
+  runPeriodicChecks(): void;
 }
 
 /** Events between two sweeps over the whole cluster. */
@@ -49,7 +49,7 @@ export class RaftInvariants {
   readonly #transferTerms = new Set<number>();
   /** The latest input, if it was a message. */
   #lastMessage: Message | undefined;
-  #handled = 0;
+  #inputCount = 0;
 
   constructor(options: {
     nodes: readonly string[];
@@ -64,7 +64,7 @@ export class RaftInvariants {
 
   /** The number of a replica. An unknown id gets the next one. */
   numberOf(id: string): number {
-    const { numbers } = this.truth;
+    const { replicaNumbers: numbers } = this.truth;
     const number = numbers.get(id) ?? numbers.size;
     numbers.set(id, number);
     return number;
@@ -74,7 +74,7 @@ export class RaftInvariants {
   forget(number: number): void {
     const { hardStates, votes } = this.truth;
     hardStates.delete(number);
-    for (const key of votes.keys()) if (replicaOf(key) === number) votes.delete(key);
+    for (const key of votes.keys()) if (unpackReplica(key) === number) votes.delete(key);
   }
 
   /** Returns the hash of the committed log up to `index`, which is the prefix that a snapshot at `index` covers. */
@@ -83,90 +83,91 @@ export class RaftInvariants {
   }
 
   /** Checks the log that a new process has recovered against the synced log in `durable`. */
-  recovered({ id, durable }: WatchedReplica, found: LogImage): void {
+  checkRecovery({ id, durable }: WatchedReplica, found: LogImage): void {
     const { log, writing } = durable;
     const written = log.copy();
     for (const batch of writing) written.store(batch, this.logHashAt(batch.snapshot?.lastIncludedIndex ?? 0));
-    logs.recoversWhatWasSynced(id, { found, synced: log, written });
+    logs.checkRecoveredLog(id, { found, synced: log, written });
   }
 
   /** Checks a database member whose store has applied the entries up to `index`. */
-  storeReached(replica: WatchedReplica, index: number): void {
-    logs.appliedIsDurable(this.truth, replica, index);
+  checkStoreApplied(replica: WatchedReplica, index: number): void {
+    logs.checkAppliedDurable(this.truth, replica, index);
   }
 
   /** Checks the initial state of a new process's node. */
   started(replica: WatchedReplica, running: ObservedNode, { hardState, snapshot, tornBytes }: Recovered): void {
-    if (hardState !== undefined) this.#coverage.note("restarts");
-    if (tornBytes > 0) this.#coverage.note("torn tails cut off");
-    elections.remembersAcrossRestart(this.truth, replica, running);
-    elections.recoversHardState(this.truth, replica, hardState);
-    if (snapshot !== undefined) snapshots.isCommittedPrefix(this.truth, replica, snapshot);
+    if (hardState !== undefined) this.#coverage.increment("restarts");
+    if (tornBytes > 0) this.#coverage.increment("torn tails cut off");
+    elections.checkStateAfterRestart(this.truth, replica, running);
+    elections.checkRecoveredHardState(this.truth, replica, hardState);
+    if (snapshot !== undefined) snapshots.checkSnapshotCommitted(this.truth, replica, snapshot);
     this.#listener.started(replica);
   }
 
   /** Checks a node after it has handled an input. */
   handled(replica: WatchedReplica, running: ObservedNode, input: NodeInput): void {
-    const { node, seen } = running;
-    running.inputsSinceHandOut++;
-    elections.termsGrow(replica, running);
-    logs.commitGrows(replica, running);
+    const { node, lastState: seen } = running;
+    running.inputsSinceReady++;
+    elections.checkTermMonotonic(replica, running);
+    logs.checkCommitIndex(replica, running);
     if (input.type === "message") this.#checkMessage(replica, running, input.message);
     // Followers get this input too, but may still consider a voter a learner.
     if (input.type === "learner-restarted" && node.role === "leader")
-      logs.forgetMatchOfLearner(this.truth, running, input.id);
+      logs.resetLearnerMatchIndex(this.truth, running, input.id);
     if (input.type === "propose" || input.type === "membership")
-      memberships.noProposalsDuringTransfer(replica, running);
+      memberships.checkNoProposalInTransfer(replica, running);
     const isLeader = node.role === "leader";
-    if (isLeader && seen.role !== "leader") this.#becameLeader(replica, running);
+    if (isLeader && seen.role !== "leader") this.#checkNewLeader(replica, running);
     if (node.commitIndex > seen.commitIndex) {
-      if (isLeader || (seen.role === "leader" && node.term === seen.term)) this.#leaderCommits(replica, running);
-      memberships.removedLeaderStepsDown(replica, running);
+      if (isLeader || (seen.role === "leader" && node.term === seen.term)) this.#checkLeaderCommit(replica, running);
+      memberships.checkRemovedLeaderStepsDown(replica, running);
     }
-    if (node.membership !== seen.membership) this.#changedMembership(running);
+    if (node.membership !== seen.membership) this.#onMembershipChange(running);
     this.#lastMessage = input.type === "message" ? input.message : undefined;
-    if (node.role !== seen.role || node.term !== seen.term) this.#changedRole(input, running);
-    this.#listener.observed(replica, running, input);
-    see(running);
-    if (++this.#handled % SWEEP_EVERY === 0) this.#listener.sweepIsDue();
+    if (node.role !== seen.role || node.term !== seen.term) this.#onRoleChange(input, running);
+    this.#listener.onInput(replica, running, input);
+    saveObservedState(running);
+    if (++this.#inputCount % SWEEP_EVERY === 0) this.#listener.runPeriodicChecks();
   }
 
   /** Checks a Ready before any of its effects are performed. */
-  handedOut(replica: WatchedReplica, running: ObservedNode, ready: Ready): void {
+  checkReady(replica: WatchedReplica, running: ObservedNode, ready: Ready): void {
     const { truth } = this;
-    const { node, handed, inputsSinceHandOut: inputs } = running;
-    running.inputsSinceHandOut = 0;
+    const { node, readyLog: handed, inputsSinceReady: inputs } = running;
+    running.inputsSinceReady = 0;
     const { snapshot, entries } = ready;
-    logs.leaderAppendOnly(replica, running, ready);
-    logs.truncatesOnlyConflicts(replica, running, { ready, inputs });
+    logs.checkLeaderAppendOnly(replica, running, ready);
+    logs.checkTruncation(replica, running, { ready, inputs });
     if (entries[0] !== undefined && entries[0].index <= handed.lastIndex)
-      this.#coverage.note("follower logs truncated");
+      this.#coverage.increment("follower logs truncated");
     handed.store(ready, snapshot === undefined ? 0 : this.logHashAt(snapshot.lastIncludedIndex));
     const isLeader = node.role === "leader";
     if (entries.length > 0) {
-      logs.logMatching(truth, replica, running, ready);
-      memberships.usesLastConfiguration(replica, running);
-      memberships.oneChangeAtATime(replica, running, ready);
+      logs.checkLogMatching(truth, replica, running, ready);
+      memberships.checkLatestConfiguration(replica, running);
+      memberships.checkOneChangeAtATime(replica, running, ready);
     }
     for (const entry of entries)
-      if (entry.type === "membership") truth.membershipEntries.set(keyOf(entry.index, entry.term), entry);
-    if (isLeader && running.ledTerm !== node.term) logs.leaderCompleteness(truth, replica, running);
-    running.ledTerm = isLeader ? node.term : undefined;
-    running.handedCommit = ready.committedEntries.at(-1)?.index ?? snapshot?.lastIncludedIndex ?? running.handedCommit;
-    if (snapshot !== undefined) snapshots.isCommittedPrefix(truth, replica, snapshot);
+      if (entry.type === "membership") truth.membershipEntries.set(packKey(entry.index, entry.term), entry);
+    if (isLeader && running.leaderTerm !== node.term) logs.checkLeaderCompleteness(truth, replica, running);
+    running.leaderTerm = isLeader ? node.term : undefined;
+    running.readyCommitIndex =
+      ready.committedEntries.at(-1)?.index ?? snapshot?.lastIncludedIndex ?? running.readyCommitIndex;
+    if (snapshot !== undefined) snapshots.checkSnapshotCommitted(truth, replica, snapshot);
     for (const { index } of ready.committedEntries)
-      logs.committedIsEqual(truth, replica.id, index, handed.hashAt(index));
+      logs.checkCommittedEntry(truth, replica.id, index, handed.hashAt(index));
     for (const message of ready.messagesAfterPersist) {
-      elections.votesForUpToDateLogs(truth, replica, { message, handed, inputs });
-      if (inputs === 1) elections.repeatsItsVote(replica, { running, message, request: this.#lastMessage });
+      elections.checkCandidateUpToDate(truth, replica, { message, handed, inputs });
+      if (inputs === 1) elections.checkVoteIdempotent(replica, { running, message, request: this.#lastMessage });
     }
     if (inputs === 1)
-      elections.confirmsReads(replica, running, { request: this.#lastMessage, messages: ready.messages });
-    this.#listener.handedOut(replica, running, ready);
+      elections.checkReadConfirmation(replica, running, { request: this.#lastMessage, messages: ready.messages });
+    this.#listener.onReady(replica, running, ready);
   }
 
   /** Records that `batches` have been synced. */
-  persisted(replica: WatchedReplica, batches: readonly Batch[]): void {
+  recordPersisted(replica: WatchedReplica, batches: readonly Batch[]): void {
     const { number, durable } = replica;
     durable.writing = [];
     for (const batch of batches) {
@@ -181,51 +182,51 @@ export class RaftInvariants {
 
   /** Checks a message that the replica sends. */
   sent(replica: WatchedReplica, message: Message): void {
-    elections.promisesAreDurable(replica, message);
-    elections.oneVotePerTerm(this.truth, replica, message);
-    elections.noteCandidate(this.truth, replica, message);
-    if (message.type === "InstallSnapshot") this.#coverage.note("snapshot chunks sent");
+    elections.checkPersistedBeforeSend(replica, message);
+    elections.checkOneVotePerTerm(this.truth, replica, message);
+    elections.recordCandidateLog(this.truth, replica, message);
+    if (message.type === "InstallSnapshot") this.#coverage.increment("snapshot chunks sent");
     if (message.type === "RequestVote" && message.leadershipTransfer) this.#transferTerms.add(message.term);
   }
 
   /** Checks a durable local snapshot. `forgotTo` is the last discarded log index, or 0 if nothing was discarded. */
-  compacted(replica: WatchedReplica, snapshot: Snapshot, { forgotTo }: { readonly forgotTo: LogIndex }): void {
-    this.#coverage.note("snapshots taken");
-    snapshots.isCommittedPrefix(this.truth, replica, snapshot);
-    snapshots.coversDiscardedEntries(replica, { snapshot, forgotTo });
+  checkCompaction(replica: WatchedReplica, snapshot: Snapshot, { forgotTo }: { readonly forgotTo: LogIndex }): void {
+    this.#coverage.increment("snapshots taken");
+    snapshots.checkSnapshotCommitted(this.truth, replica, snapshot);
+    snapshots.checkCompactionCovered(replica, { snapshot, forgotTo });
     this.#listener.compacted(replica, snapshot);
   }
 
   #checkMessage(replica: WatchedReplica, running: ObservedNode, message: Message): void {
-    const { node, seen } = running;
+    const { node, lastState: seen } = running;
     if (message.term < seen.term) {
-      this.#coverage.note("messages of older terms received");
-      elections.staleMessagesChangeNothing(this.truth, replica, { running, message });
+      this.#coverage.increment("messages of older terms received");
+      elections.checkStaleMessageIgnored(this.truth, replica, { running, message });
     }
-    logs.commitsOnlyVerified(replica, running, message);
+    logs.checkFollowerCommit(replica, running, message);
     if (node.role !== "leader") return;
     if (message.type === "AppendEntriesResponse" || message.type === "InstallSnapshotResponse") {
-      const follower = this.replicas[this.truth.numbers.get(message.from) ?? -1];
-      logs.matchIsDurable(replica, running, follower);
-      logs.matchGrows(this.truth, replica, { node, follower });
+      const follower = this.replicas[this.truth.replicaNumbers.get(message.from) ?? -1];
+      logs.checkMatchIndexDurable(replica, running, follower);
+      logs.checkMatchIndexMonotonic(this.truth, replica, { node, follower });
     }
   }
 
-  #becameLeader(replica: WatchedReplica, running: ObservedNode): void {
-    elections.electionSafety(this.truth, replica, running);
-    elections.electedByQuorum(this.truth, replica, running);
-    this.#coverage.note("elections won");
-    if (this.#transferTerms.has(running.node.term)) this.#coverage.note("elections won by transfer");
+  #checkNewLeader(replica: WatchedReplica, running: ObservedNode): void {
+    elections.checkElectionSafety(this.truth, replica, running);
+    elections.checkElectedByQuorum(this.truth, replica, running);
+    this.#coverage.increment("elections won");
+    if (this.#transferTerms.has(running.node.term)) this.#coverage.increment("elections won by transfer");
     this.#listener.leaderChanged();
   }
 
-  #leaderCommits(replica: WatchedReplica, running: ObservedNode): void {
+  #checkLeaderCommit(replica: WatchedReplica, running: ObservedNode): void {
     const { truth, replicas } = this;
-    const { node, seen, handed } = running;
-    logs.commitsOwnTerm(replica, running);
+    const { node, lastState: seen, readyLog: handed } = running;
+    logs.checkOwnTermCommit(replica, running);
     const hash = handed.hashAt(node.commitIndex) ?? Number.NaN;
-    logs.commitIsDurable(seen.membership, { index: node.commitIndex, hash, by: replica.id }, replicas);
-    if (isJoint(seen.membership)) this.#coverage.note("commits by a joint configuration");
+    logs.checkCommitDurable(seen.membership, { index: node.commitIndex, hash, by: replica.id }, replicas);
+    if (isJoint(seen.membership)) this.#coverage.increment("commits by a joint configuration");
     for (let index = seen.commitIndex + 1; index <= node.commitIndex; index++) {
       const entry = handed.entryAt(index);
       const entryHash = handed.hashAt(index) ?? Number.NaN;
@@ -234,42 +235,42 @@ export class RaftInvariants {
           "R10 commit is durable on a quorum",
           `${replica.id} committed entry ${index} before it appeared in a Ready`,
         );
-      if (index <= truth.committed.length) logs.committedIsEqual(truth, replica.id, index, entryHash);
-      else this.#firstCommit(entry, { hash: entryHash, committedIn: node.term });
+      if (index <= truth.committed.length) logs.checkCommittedEntry(truth, replica.id, index, entryHash);
+      else this.#onFirstCommit(entry, { hash: entryHash, committedIn: node.term });
     }
   }
 
-  #firstCommit(entry: Entry, { hash, committedIn }: { hash: number; committedIn: number }): void {
+  #onFirstCommit(entry: Entry, { hash, committedIn }: { hash: number; committedIn: number }): void {
     const { truth, replicas } = this;
     const { index, term } = entry;
-    this.#coverage.note("entries committed");
-    if (term < committedIn) this.#coverage.note("entries of earlier terms committed");
-    logs.noteCommitted(truth, { index, term, hash, committedIn });
+    this.#coverage.increment("entries committed");
+    if (term < committedIn) this.#coverage.increment("entries of earlier terms committed");
+    logs.recordFirstCommit(truth, { index, term, hash, committedIn });
     if (entry.type === "membership") truth.memberships.push({ index, membership: entry.membership });
     this.#listener.committed(entry);
-    logs.laterLeadersHave(truth, index, replicas);
+    logs.checkLaterLeadersHaveEntry(truth, index, replicas);
   }
 
-  #changedMembership(running: ObservedNode): void {
-    const { node, seen } = running;
-    memberships.configurationsOverlap(this.truth, this.replicas);
-    if (node.role === "leader") logs.forgetMatches(this.truth, running, this.replicas);
+  #onMembershipChange(running: ObservedNode): void {
+    const { node, lastState: seen } = running;
+    memberships.checkQuorumsOverlap(this.truth, this.replicas);
+    if (node.role === "leader") logs.resetNewMatchIndexes(this.truth, running, this.replicas);
     if (node.role === "leader" && isJoint(seen.membership) && !isJoint(node.membership)) {
-      this.#coverage.note("joint configurations left");
+      this.#coverage.increment("joint configurations left");
     }
   }
 
-  #changedRole(input: NodeInput, { node, seen }: ObservedNode): void {
+  #onRoleChange(input: NodeInput, { node, lastState: seen }: ObservedNode): void {
     if (seen.role === "candidate" && node.role !== "leader" && node.role !== "candidate") {
-      this.#coverage.note("candidates that failed");
+      this.#coverage.increment("candidates that failed");
     }
     if (seen.role !== "leader" || node.role === "leader") return;
-    if (input.type === "tick") this.#coverage.note("leaders that stepped down by CheckQuorum");
-    else if (node.term === seen.term) this.#coverage.note("leaders removed by a committed change");
+    if (input.type === "tick") this.#coverage.increment("leaders that stepped down by CheckQuorum");
+    else if (node.term === seen.term) this.#coverage.increment("leaders removed by a committed change");
   }
 }
 
-function see({ node, seen }: ObservedNode): void {
+function saveObservedState({ node, lastState: seen }: ObservedNode): void {
   seen.role = node.role;
   seen.term = node.term;
   seen.votedFor = node.votedFor;

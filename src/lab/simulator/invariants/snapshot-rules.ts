@@ -4,7 +4,7 @@ import { committedMembership, type GroundTruth, violated } from "./ground-truth.
 import type { WatchedReplica } from "./watched-replica.ts";
 
 /** R16, §7: a snapshot covers a committed prefix of the log, with its last term and its membership. */
-export function isCommittedPrefix(truth: GroundTruth, { id }: WatchedReplica, snapshot: Snapshot): void {
+export function checkSnapshotCommitted(truth: GroundTruth, { id }: WatchedReplica, snapshot: Snapshot): void {
   const { lastIncludedIndex: index, lastIncludedTerm, membership } = snapshot;
   const term = truth.committed[index - 1]?.term;
   if (term === undefined)
@@ -17,16 +17,16 @@ export function isCommittedPrefix(truth: GroundTruth, { id }: WatchedReplica, sn
   }
   const expected = committedMembership(truth, index);
   if (!sameMembership(membership, expected)) {
-    const [has, is] = [JSON.stringify(membership), JSON.stringify(expected)];
+    const [actualText, expectedText] = [JSON.stringify(membership), JSON.stringify(expected)];
     violated(
       "R16 snapshot's membership",
-      `${id} has a snapshot at ${index} with ${has}; the committed membership is ${is}`,
+      `${id} has a snapshot at ${index} with ${actualText}; the committed membership is ${expectedText}`,
     );
   }
 }
 
 /** R17: compaction discards only entries that a durable snapshot covers. */
-export function coversDiscardedEntries(
+export function checkCompactionCovered(
   { id }: WatchedReplica,
   { snapshot, forgotTo }: { snapshot: Snapshot; forgotTo: LogIndex },
 ): void {

@@ -1,5 +1,5 @@
 // The invariants of members' stores, and of the responses that their clients got.
-import { finish } from "../../../base/index.ts";
+import { runAllSteps } from "../../../base/index.ts";
 import type { ClientOperation } from "../clients/history.ts";
 import type { MemberIncarnation, SimulatedMember } from "../database/member.ts";
 import { RuleBroken } from "../violation.ts";
@@ -22,7 +22,7 @@ export function runningMembers(members: readonly SimulatedMember[]): readonly Li
 const HASHED_REVISIONS_MAX = 1000;
 
 /** Members at the same applied index have the same store and the same member list. */
-export function storesAreEqual(members: readonly LiveMember[], { isWhole }: { readonly isWhole: boolean }): void {
+export function checkStoresEqual(members: readonly LiveMember[], { isWhole }: { readonly isWhole: boolean }): void {
   const states = new Map<string, string>();
   for (const { id, running } of members) {
     const { replica } = running;
@@ -32,7 +32,7 @@ export function storesAreEqual(members: readonly LiveMember[], { isWhole }: { re
     // If a reader blocks a scan, the hash includes rows that the scan has yet to delete.
     if (store.compaction === "held") continue;
     const isHashed = isWhole || store.revision - store.compactRevision <= HASHED_REVISIONS_MAX;
-    const state = [hash, isHashed && finish(store.hashKv(0))];
+    const state = [hash, isHashed && runAllSteps(store.hashKv(0))];
     requireEqual(states, { id, at: `index ${replica.appliedIndex}`, state });
     const list = replica.members().map((member) => [`${member.id}`, member.name, member.peerUrls, member.isLearner]);
     // Until the bootstrap entry is applied, only the initial members know the member list. A member that joins later
@@ -56,7 +56,7 @@ function requireEqual(states: Map<string, string>, own: { id: string; at: string
 }
 
 /** Compares the hashes that members exchange at run time. A difference would raise the CORRUPT alarm. */
-export function hashesAreEqual(members: readonly LiveMember[]): void {
+export function checkHashesEqual(members: readonly LiveMember[]): void {
   const hashes = new Map<number, number>();
   for (const { id, running } of members)
     for (const { index, hash } of running.replica.stateHashes()) {
@@ -67,24 +67,24 @@ export function hashesAreEqual(members: readonly LiveMember[]): void {
 }
 
 /** Checks that every response matches the history at its revision, and that no rejected write took effect. */
-export function answersAgree(
+export function checkAnswers(
   ledger: Ledger,
   { operations, refused }: { readonly operations: readonly ClientOperation[]; readonly refused: readonly string[] },
 ): void {
-  for (const operation of operations) answerAgrees(ledger, operation);
+  for (const operation of operations) checkAnswer(ledger, operation);
   const written = ledger.values();
   const phantom = refused.find((value) => written.has(value));
   if (phantom !== undefined) violated("L3 no phantoms", `the rejected write of ${phantom} was applied`);
 }
 
-function answerAgrees(ledger: Ledger, { input, returned }: ClientOperation): void {
+function checkAnswer(ledger: Ledger, { input, returned }: ClientOperation): void {
   const answer = returned?.output;
   if (answer === undefined || answer.type === "refused" || answer.revision === undefined) return;
   const { revision } = answer;
   const key = `k${input.key}`;
   const found = ledger.valueOf(key, revision);
   const isWrite = answer.type === "written" && answer.result !== "refused";
-  if (isWrite && !ledger.changes(key, revision)) {
+  if (isWrite && !ledger.changesKey(key, revision)) {
     violated("L2 acknowledged writes are committed", `revision ${revision} has no ${input.kind} of ${key}`);
   }
   // A failed compare-and-set shows only that the value differed.

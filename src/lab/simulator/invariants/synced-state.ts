@@ -12,7 +12,7 @@ export function nothingSynced(membership: Membership): SyncedState {
 }
 
 /** Checks and records the state that a new process has recovered from its disk. */
-export function noteRecovery(
+export function recordRecovery(
   invariants: RaftInvariants,
   replica: WatchedReplica,
   { membership, hardState, snapshot, entries }: Recovered & { readonly membership: Membership },
@@ -20,12 +20,12 @@ export function noteRecovery(
   const log = new LogImage(membership);
   const snapshotHash = snapshot === undefined ? HASH_START : invariants.logHashAt(snapshot.lastIncludedIndex);
   log.store({ snapshot, entries }, snapshotHash);
-  invariants.recovered(replica, log);
+  invariants.checkRecovery(replica, log);
   Object.assign(replica.durable, { hardState, snapshot, log, writing: [] });
 }
 
 /** Checks and records a log compaction. See NodeListener.compacted. */
-export function noteCompaction(
+export function recordCompaction(
   invariants: RaftInvariants,
   replica: WatchedReplica,
   { index, forgotTo }: { readonly index: LogIndex; readonly forgotTo: LogIndex },
@@ -37,5 +37,5 @@ export function noteCompaction(
   const snapshot = { lastIncludedIndex: index, lastIncludedTerm: term, membership, state: new Uint8Array(0) };
   replica.durable.snapshot = snapshot;
   log.compactTo(snapshot);
-  invariants.compacted(replica, snapshot, { forgotTo });
+  invariants.checkCompaction(replica, snapshot, { forgotTo });
 }

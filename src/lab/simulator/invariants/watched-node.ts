@@ -4,11 +4,11 @@ import type { NodeInput } from "./watched-replica.ts";
 
 /** Each method is called right after its event. */
 export interface NodeListener {
-  handled(input: NodeInput): void;
+  onInput(input: NodeInput): void;
   /** Called after a proposal. `index` is its log index, or undefined if it was rejected. */
   proposed?(command: Uint8Array, index: LogIndex | undefined): void;
   /** Called before any effect of the Ready is performed. */
-  handedOut(ready: Ready): void;
+  onReady(ready: Ready): void;
   /** Called after a snapshot at `index`. `forgotTo` is the last discarded log index, or 0 if none was discarded. */
   compacted(index: LogIndex, log: { readonly forgotTo: LogIndex }): void;
 }
@@ -23,27 +23,27 @@ export class WatchedNode extends RaftNode {
 
   override tick(now: number): void {
     super.tick(now);
-    this.#listener.handled({ type: "tick" });
+    this.#listener.onInput({ type: "tick" });
   }
 
   override step(message: Message, now: number): void {
     super.step(message, now);
-    this.#listener.handled({ type: "message", message });
+    this.#listener.onInput({ type: "message", message });
   }
 
   override campaign(now: number): void {
     super.campaign(now);
-    this.#listener.handled({ type: "campaign" });
+    this.#listener.onInput({ type: "campaign" });
   }
 
   override peerDied(id: string, now: number): void {
     super.peerDied(id, now);
-    this.#listener.handled({ type: "death" });
+    this.#listener.onInput({ type: "death" });
   }
 
   override propose(...args: Parameters<RaftNode["propose"]>): ReturnType<RaftNode["propose"]> {
     const result = super.propose(...args);
-    this.#listener.handled({ type: "propose" });
+    this.#listener.onInput({ type: "propose" });
     this.#listener.proposed?.(args[0], result.accepted ? result.index : undefined);
     return result;
   }
@@ -52,13 +52,13 @@ export class WatchedNode extends RaftNode {
     ...args: Parameters<RaftNode["proposeMembership"]>
   ): ReturnType<RaftNode["proposeMembership"]> {
     const result = super.proposeMembership(...args);
-    this.#listener.handled({ type: "membership" });
+    this.#listener.onInput({ type: "membership" });
     return result;
   }
 
   override readIndex(...args: Parameters<RaftNode["readIndex"]>): ReturnType<RaftNode["readIndex"]> {
     const result = super.readIndex(...args);
-    this.#listener.handled({ type: "read" });
+    this.#listener.onInput({ type: "read" });
     return result;
   }
 
@@ -66,29 +66,29 @@ export class WatchedNode extends RaftNode {
     ...args: Parameters<RaftNode["transferLeadership"]>
   ): ReturnType<RaftNode["transferLeadership"]> {
     const result = super.transferLeadership(...args);
-    this.#listener.handled({ type: "transfer" });
+    this.#listener.onInput({ type: "transfer" });
     return result;
   }
 
   override stepDown(now: number): void {
     super.stepDown(now);
-    this.#listener.handled({ type: "transfer" });
+    this.#listener.onInput({ type: "transfer" });
   }
 
   override learnerRestarted(id: string, now: number): void {
     super.learnerRestarted(id, now);
-    this.#listener.handled({ type: "learner-restarted", id });
+    this.#listener.onInput({ type: "learner-restarted", id });
   }
 
   override ready(): Ready {
     const ready = super.ready();
-    this.#listener.handedOut(ready);
+    this.#listener.onReady(ready);
     return ready;
   }
 
   override advance(ready: Ready): void {
     super.advance(ready);
-    this.#listener.handled({ type: "advance" });
+    this.#listener.onInput({ type: "advance" });
   }
 
   override compact(options: Parameters<RaftNode["compact"]>[0]): void {

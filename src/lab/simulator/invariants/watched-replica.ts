@@ -36,14 +36,14 @@ export interface ObservedState {
 /** A running node, and the observations of it since its process started. */
 export interface ObservedNode {
   readonly node: RaftNode;
-  readonly seen: ObservedState;
+  readonly lastState: ObservedState;
   /** The node's log, reconstructed from the Readys that the node has produced. */
-  readonly handed: LogImage;
+  readonly readyLog: LogImage;
   /** The node's term at its last Ready if it was the leader then, and otherwise undefined. */
-  ledTerm: Term | undefined;
+  leaderTerm: Term | undefined;
   /** The last committed index that a Ready has delivered. */
-  handedCommit: LogIndex;
-  inputsSinceHandOut: number;
+  readyCommitIndex: LogIndex;
+  inputsSinceReady: number;
 }
 
 export interface WatchedReplica {
@@ -60,7 +60,7 @@ export interface WatchedReplica {
 export function observeNode(node: RaftNode, { log }: SyncedState, appliedIndex: LogIndex): ObservedNode {
   return {
     node,
-    seen: {
+    lastState: {
       role: "follower",
       term: node.term,
       votedFor: node.votedFor,
@@ -71,9 +71,9 @@ export function observeNode(node: RaftNode, { log }: SyncedState, appliedIndex: 
       electionElapsedTicks: 0,
       membership: node.membership,
     },
-    handed: log.copy(),
-    ledTerm: undefined,
-    handedCommit: appliedIndex,
-    inputsSinceHandOut: 0,
+    readyLog: log.copy(),
+    leaderTerm: undefined,
+    readyCommitIndex: appliedIndex,
+    inputsSinceReady: 0,
   };
 }

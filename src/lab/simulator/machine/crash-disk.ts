@@ -14,7 +14,7 @@ interface File {
 
 /** One directory operation. It survives a crash entirely or not at all. */
 interface NameChange {
-  readonly gone: string | undefined;
+  readonly removedName: string | undefined;
   readonly name: string | undefined;
   readonly file: File | undefined;
 }
@@ -58,19 +58,19 @@ export class CrashDisk implements DiskReader {
   run(operation: DiskOperation): void {
     switch (operation.type) {
       case "create": {
-        const file = fileOf(new Uint8Array(operation.length), new Uint8Array(0));
+        const file = newFile(new Uint8Array(operation.length), new Uint8Array(0));
         markDirty(file, 0, operation.length);
-        return this.#rename({ gone: undefined, name: operation.name, file });
+        return this.#changeName({ removedName: undefined, name: operation.name, file });
       }
       case "write":
         return write(this.#file(operation.name), operation);
       case "sync":
         return sync(this.#file(operation.name));
       case "rename":
-        return this.#rename({ gone: operation.from, name: operation.to, file: this.#file(operation.from) });
+        return this.#changeName({ removedName: operation.from, name: operation.to, file: this.#file(operation.from) });
       case "remove":
         this.#file(operation.name);
-        return this.#rename({ gone: operation.name, name: undefined, file: undefined });
+        return this.#changeName({ removedName: operation.name, name: undefined, file: undefined });
       case "sync-directory":
         this.#durableNames = new Map(this.#names);
         this.#nameChanges = [];
@@ -110,7 +110,7 @@ export class CrashDisk implements DiskReader {
 
   /** Creates a durable file. */
   put(name: string, bytes: Uint8Array): void {
-    const file = fileOf(bytes, bytes.slice());
+    const file = newFile(bytes, bytes.slice());
     this.#names.set(name, file);
     this.#durableNames.set(name, file);
   }
@@ -126,13 +126,13 @@ export class CrashDisk implements DiskReader {
     return file;
   }
 
-  #rename(change: NameChange): void {
+  #changeName(change: NameChange): void {
     apply(this.#names, change);
     this.#nameChanges.push(change);
   }
 }
 
-function fileOf(bytes: Uint8Array, durable: Uint8Array): File {
+function newFile(bytes: Uint8Array, durable: Uint8Array): File {
   return { bytes, durable, dirty: new Set() };
 }
 
@@ -163,7 +163,7 @@ function sync(file: File): void {
   dirty.clear();
 }
 
-function apply(names: Map<string, File>, { gone, name, file }: NameChange): void {
+function apply(names: Map<string, File>, { removedName: gone, name, file }: NameChange): void {
   if (gone !== undefined) names.delete(gone);
   if (name !== undefined && file !== undefined) names.set(name, file);
 }
@@ -180,8 +180,8 @@ function crashedBytes(file: File, kind: CrashClass, prng: Prng): Uint8Array {
   const dirty = [...file.dirty].sort((a, b) => a - b);
   const kept = surviving(dirty, kind, prng);
   const last = kept[kept.length - 1];
-  const reach = last === undefined ? 0 : Math.min(last + DISK_SECTOR_BYTES, file.bytes.length);
-  const result = new Uint8Array(Math.max(file.durable.length, reach));
+  const keptLength = last === undefined ? 0 : Math.min(last + DISK_SECTOR_BYTES, file.bytes.length);
+  const result = new Uint8Array(Math.max(file.durable.length, keptLength));
   result.set(file.durable);
   for (const at of kept) result.set(file.bytes.subarray(at, Math.min(at + DISK_SECTOR_BYTES, result.length)), at);
   if (kind !== "garbage") return result;
@@ -189,7 +189,7 @@ function crashedBytes(file: File, kind: CrashClass, prng: Prng): Uint8Array {
   for (const at of kept) lost.delete(at);
   for (const at of lost) {
     const end = Math.min(at + DISK_SECTOR_BYTES, result.length);
-    for (let place = at; place < end; place++) result[place] = prng.uint32() & 0xff;
+    for (let offset = at; offset < end; offset++) result[offset] = prng.uint32() & 0xff;
   }
   return result;
 }

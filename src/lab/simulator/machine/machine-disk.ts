@@ -14,14 +14,14 @@ export interface CrashDamage {
 }
 
 /** The kind of a crash. `damage` seeds which unsynced writes survive; without it, none do. */
-export interface CrashFate {
+export interface CrashOptions {
   readonly damage: number | undefined;
   /** The machine keeps its power, so unsynced writes survive. */
   readonly processOnly: boolean;
 }
 
 /** The possible outcomes of a crash that has a `damage` seed. */
-const FATES = ["process only", "everything", "prefix", "subset", "garbage", "garbage"] as const;
+const CRASH_OUTCOMES = ["process only", "everything", "prefix", "subset", "garbage", "garbage"] as const;
 
 /**
  * The log has at most one append and one piece of background work in progress. Each takes two steps, so that a crash
@@ -80,20 +80,20 @@ export class MachineDisk {
   }
 
   /** Simulates a process crash or a power loss, and returns its effect on the unsynced writes. */
-  crash({ damage, processOnly }: CrashFate): CrashDamage {
+  crash({ damage, processOnly }: CrashOptions): CrashDamage {
     const none = { isPowerLost: true, lost: 0, torn: 0, kept: 0 };
     const pending = [this.#append, this.#background];
     this.#append = undefined;
     this.#background = undefined;
     if (processOnly) return { ...none, isPowerLost: false };
     const prng = new Prng(damage ?? 0);
-    const fate = damage === undefined ? "nothing" : prng.pick(FATES);
-    if (fate === "process only") return { ...none, isPowerLost: false };
-    if (damage !== undefined) for (const work of pending) work?.doSome(prng);
+    const outcome = damage === undefined ? "nothing" : prng.pick(CRASH_OUTCOMES);
+    if (outcome === "process only") return { ...none, isPowerLost: false };
+    if (damage !== undefined) for (const work of pending) work?.runRandomSteps(prng);
     const { unsynced } = this.#disk;
-    this.#disk = this.#disk.crashed(fate, prng);
-    if (fate === "nothing") return { ...none, lost: unsynced };
-    return fate === "everything" ? { ...none, kept: unsynced } : { ...none, torn: unsynced };
+    this.#disk = this.#disk.crashed(outcome, prng);
+    if (outcome === "nothing") return { ...none, lost: unsynced };
+    return outcome === "everything" ? { ...none, kept: unsynced } : { ...none, torn: unsynced };
   }
 
   /** Erases the disk. */
@@ -113,7 +113,7 @@ class UnfinishedWork {
     this.#work = work;
     this.#disk = disk;
     this.#operations = work.operations[Symbol.iterator]();
-    this.#next = this.#take();
+    this.#next = this.#nextOperation();
     while (this.#next !== undefined && this.#next.type !== "sync" && this.#next.type !== "sync-directory") this.#step();
   }
 
@@ -123,7 +123,7 @@ class UnfinishedWork {
   }
 
   /** Executes a random number of further operations before the power fails. */
-  doSome(prng: Prng): void {
+  runRandomSteps(prng: Prng): void {
     while (this.#next !== undefined && prng.chance(0.3)) this.#step();
   }
 
@@ -138,10 +138,10 @@ class UnfinishedWork {
 
   #step(): void {
     if (this.#next !== undefined) this.#disk.run(this.#next);
-    this.#next = this.#take();
+    this.#next = this.#nextOperation();
   }
 
-  #take(): DiskOperation | undefined {
+  #nextOperation(): DiskOperation | undefined {
     const next = this.#operations.next();
     return next.done === true ? undefined : next.value;
   }

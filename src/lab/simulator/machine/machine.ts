@@ -11,11 +11,11 @@ import type { Choices, CrashParameters } from "../faults/choices.ts";
 import type { Boundary, TimedStep } from "../faults/decisions.ts";
 import type { OperationTable } from "../invariants/client-rules.ts";
 import type { RaftInvariants } from "../invariants/raft-invariants.ts";
-import { noteCompaction, noteRecovery, nothingSynced } from "../invariants/synced-state.ts";
+import { nothingSynced, recordCompaction, recordRecovery } from "../invariants/synced-state.ts";
 import type { NodeListener } from "../invariants/watched-node.ts";
 import type { ObservedNode, SyncedState, WatchedReplica } from "../invariants/watched-replica.ts";
 import type { ClockSettings, RunSettings } from "../settings.ts";
-import type { CrashDamage, CrashFate } from "./machine-disk.ts";
+import type { CrashDamage, CrashOptions } from "./machine-disk.ts";
 
 /** The volatile state that all processes have. */
 export interface Process extends ObservedNode {
@@ -54,7 +54,7 @@ export interface MachineIdentity {
 export interface MessageOrigin<From = SimulatedMachine> {
   readonly from: From;
   /** The number of the sender's process, counted from 1. */
-  readonly life: number;
+  readonly startCount: number;
 }
 
 const TRUE_CLOCK: ClockSettings = { offsetMs: 0, speed: 1 };
@@ -70,9 +70,9 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   /** Whether the machine was retired by `wipe`. */
   isDiskLost = false;
   /** The number of times that the process has been started. */
-  lives = 0;
+  startCount = 0;
   /** Whether the machine stays faulty during the liveness phase. */
-  excluded = false;
+  staysFaulty = false;
   protected readonly world: Environment;
   protected readonly membership: Membership;
   protected readonly tickMs: number;
@@ -80,7 +80,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   protected readonly nodeListener: NodeListener;
   readonly #clock: ClockSettings;
   /** How often each crash point has been passed, over all restarts. */
-  readonly #passed = new Map<Boundary, number>();
+  readonly #crashPointCounts = new Map<Boundary, number>();
   /** When the next tick is planned, virtual ms. */
   #tickAt = 0;
   #pausedUntil = 0;
@@ -88,7 +88,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   #deferred: (() => void)[] = [];
   /** The end of the stall of each kind of step, virtual ms. */
   readonly #stalledUntil = new Map<TimedStep, number>();
-  #isCalm = false;
+  #isHealed = false;
 
   constructor(world: Environment, { id, number, membership }: MachineIdentity) {
     this.id = id;
@@ -100,9 +100,9 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     this.durable = nothingSynced(membership);
     const { invariants } = world;
     this.nodeListener = {
-      handled: (input) => this.running && invariants.handled(this, this.running, input),
-      handedOut: (ready) => this.running && invariants.handedOut(this, this.running, ready),
-      compacted: (index, { forgotTo }) => noteCompaction(invariants, this, { index, forgotTo }),
+      onInput: (input) => this.running && invariants.handled(this, this.running, input),
+      onReady: (ready) => this.running && invariants.checkReady(this, this.running, ready),
+      compacted: (index, { forgotTo }) => recordCompaction(invariants, this, { index, forgotTo }),
     };
   }
 
@@ -112,8 +112,8 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   }
 
   /** True once the fault phase has ended, after which all delays are short. */
-  get isCalm(): boolean {
-    return this.#isCalm;
+  get isHealed(): boolean {
+    return this.#isHealed;
   }
 
   /** When the election timer fires unless it is reset, virtual ms; undefined while none runs. */
@@ -140,51 +140,51 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   protected abstract boot(seed: string): { readonly running: Running; readonly recovered: Recovered } | undefined;
 
   /** Cleans up after a crash, in which the machine may have lost power. */
-  protected abstract shutDown(fate: CrashFate): CrashDamage;
+  protected abstract shutDown(options: CrashOptions): CrashDamage;
 
   protected abstract loseDisk(): void;
 
   protected abstract tick(running: Running): void;
 
   /** Performs the effects of the latest event. */
-  protected abstract settle(running: Running): void;
+  protected abstract processEffects(running: Running): void;
 
   /** Returns the time of the tick that follows the tick due at `due`. */
   protected abstract nextTick(due: number): number;
 
   /** Starts the process, if it does not run. */
   start(): void {
-    if (this.running !== undefined || this.retired || this.excluded) return;
-    const booted = this.boot(`${this.world.seed}/node/${this.id}/${this.lives++}`);
+    if (this.running !== undefined || this.retired || this.staysFaulty) return;
+    const booted = this.boot(`${this.world.seed}/node/${this.id}/${this.startCount++}`);
     if (booted === undefined) return;
     const { running, recovered } = booted;
     this.running = running;
     this.world.invariants.started(this, running, recovered);
     this.#planTick(running, this.clock + this.tickMs);
-    this.settle(running);
+    this.processEffects(running);
   }
 
-  /** Crashes the process. During the fault phase, it restarts automatically after `death.downMs`. */
-  crash(why: string, death: CrashParameters): void {
+  /** Crashes the process. During the fault phase, it restarts automatically after `parameters.downMs`. */
+  crash(why: string, parameters: CrashParameters): void {
     if (this.running === undefined) return;
     this.previous = this.running;
     this.running = undefined;
     this.#pausedUntil = 0;
     this.#deferred = [];
-    const damage = this.shutDown({ damage: death.damage, processOnly: death.processOnly ?? false });
-    if (damage.isPowerLost && this.stalledMs("sync") > 0) this.world.coverage.note("power lost during a stall");
+    const damage = this.shutDown({ damage: parameters.damage, processOnly: parameters.processOnly ?? false });
+    if (damage.isPowerLost && this.stalledMs("sync") > 0) this.world.coverage.increment("power lost during a stall");
     this.#stalledUntil.clear();
     this.world.crashed(this, why, damage);
-    if (!this.#isCalm) this.world.queue.after(death.downMs, () => this.start());
+    if (!this.#isHealed) this.world.queue.after(parameters.downMs, () => this.start());
   }
 
   /** Marks a crash point between two steps. Returns true if the process crashed there. */
-  diesAt(boundary: Boundary): boolean {
-    const n = (this.#passed.get(boundary) ?? 0) + 1;
-    this.#passed.set(boundary, n);
-    const death = this.world.choices.death(this.number, boundary, n);
-    if (death === undefined) return false;
-    this.crash(boundary, death);
+  crashesAt(boundary: Boundary): boolean {
+    const n = (this.#crashPointCounts.get(boundary) ?? 0) + 1;
+    this.#crashPointCounts.set(boundary, n);
+    const crash = this.world.choices.crashAt(this.number, boundary, n);
+    if (crash === undefined) return false;
+    this.crash(boundary, crash);
     return true;
   }
 
@@ -224,7 +224,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
 
   /** Ends pauses and stalls, and caps all further delays. */
   heal(): void {
-    this.#isCalm = true;
+    this.#isHealed = true;
     this.#stalledUntil.clear();
     this.#pausedUntil = 0;
     this.#resume();
@@ -239,11 +239,11 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
       return;
     }
     event(running);
-    this.settle(running);
+    this.processEffects(running);
   }
 
   /** Runs `act` after `delay`, unless the process has crashed by then. A paused process defers it. */
-  later(running: Running, delay: number, act: () => void): void {
+  runAfter(running: Running, delay: number, act: () => void): void {
     if (delay <= 0 && !this.#isPaused) {
       act();
       return;
@@ -257,8 +257,8 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   }
 
   /** Checks and records the state that a new process has recovered from its disk. */
-  protected noteRecovered(recovered: Recovered): void {
-    noteRecovery(this.world.invariants, this, { ...recovered, membership: this.membership });
+  protected recordRecovered(recovered: Recovered): void {
+    recordRecovery(this.world.invariants, this, { ...recovered, membership: this.membership });
   }
 
   get #isPaused(): boolean {
@@ -275,9 +275,9 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   #planTick(running: Running, due: number): void {
     const delay = (due - this.clock) / this.#clock.speed;
     this.#tickAt = this.world.queue.now + delay;
-    this.later(running, delay, () => {
+    this.runAfter(running, delay, () => {
       this.tick(running);
-      this.settle(running);
+      this.processEffects(running);
       if (this.running === running) this.#planTick(running, this.nextTick(due));
     });
   }

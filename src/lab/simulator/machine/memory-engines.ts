@@ -22,7 +22,7 @@ export class MemoryEngines implements Engines {
   }
 
   /** Returns a function that makes the commits so far durable. Commits that are lost before its call stay lost. */
-  flushing(): () => void {
+  prepareFlush(): () => void {
     const commits = [...this.#engines.values()].map((engine) => [engine, engine.commits] as const);
     return () => {
       for (const [engine, upTo] of commits) engine.flush(upTo);
@@ -37,7 +37,7 @@ export class MemoryEngines implements Engines {
   }
 
   /** The engines after a power loss. The old ones must not be used afterwards. */
-  crashed(prng: Prng): MemoryEngines {
+  afterPowerLoss(prng: Prng): MemoryEngines {
     const found = new MemoryEngines();
     for (const [name, engine] of this.#engines) {
       const unflushed = engine.commits - engine.flushedCommits;

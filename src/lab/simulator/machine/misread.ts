@@ -12,13 +12,13 @@ export function misread(disk: DiskReader, prng: Prng): DiskReader {
   const names = disk.list().filter((name) => !name.endsWith(".new"));
   if (names.length === 0) return disk;
   const latest = names.findLast((name) => name.endsWith(".wal"));
-  const wrong = prng.pick(names);
-  const place = prng.float();
+  const corruptFile = prng.pick(names);
+  const fraction = prng.float();
   const read = (name: string): Uint8Array | undefined => {
     const bytes = disk.read(name);
-    if (name !== wrong || bytes === undefined || bytes.length === 0) return bytes;
-    const at = name === latest ? DISK_SECTOR_BYTES + Math.floor(32 * place) : Math.floor(bytes.length * place);
-    bytes[at] = (bytes[at] ?? 0) ^ (1 << Math.floor(8 * place));
+    if (name !== corruptFile || bytes === undefined || bytes.length === 0) return bytes;
+    const at = name === latest ? DISK_SECTOR_BYTES + Math.floor(32 * fraction) : Math.floor(bytes.length * fraction);
+    bytes[at] = (bytes[at] ?? 0) ^ (1 << Math.floor(8 * fraction));
     return bytes;
   };
   return { list: () => disk.list(), read };

@@ -18,7 +18,7 @@ export interface ModelAccess {
 export const NO_ACCESS_CONTROL: ModelAccess = { isEnabled: false, revision: 1, tokenKey: NO_KEY, users: [], roles: [] };
 
 /** A permission that a request needs. */
-export interface Need {
+export interface RequiredAccess {
   readonly mode: "read" | "write";
   readonly range: ModelRange;
 }
@@ -27,7 +27,7 @@ export interface Need {
 export function refusalOf(
   { isEnabled, users, roles }: ModelAccess,
   by: Principal | undefined,
-  needs: readonly Need[] | "root",
+  needs: readonly RequiredAccess[] | "root",
 ): AuthRefusal | undefined {
   if (!isEnabled || by === "cluster") return undefined;
   if (by === undefined) return "not-signed-in";
@@ -37,7 +37,7 @@ export function refusalOf(
   if (user.since !== by.since) return "principal-stale";
   if (user.roles.includes(ROOT)) return undefined;
   const held = roles.filter(({ name }) => user.roles.includes(name)).flatMap(({ permissions }) => permissions);
-  const isMet = ({ mode, range }: Need) =>
+  const isMet = ({ mode, range }: RequiredAccess) =>
     coverAll(
       held.filter(({ type }) => type.includes(mode)),
       range,
@@ -49,27 +49,27 @@ export function refusalOf(
 export function permissionsFor(
   request: Command | RequestOp,
   keysOf: (lease: LeaseId) => readonly Uint8Array[],
-): Need[] {
-  const ofLease = (lease = 0n) =>
-    lease === 0n ? [] : keysOf(lease).map((key): Need => ({ mode: "write", range: { key } }));
+): RequiredAccess[] {
+  const leaseAccess = (lease = 0n) =>
+    lease === 0n ? [] : keysOf(lease).map((key): RequiredAccess => ({ mode: "write", range: { key } }));
   switch (request.type) {
     case "range":
       return [{ mode: "read", range: request.request }];
     case "put":
-      return [...toChange(request.request), ...ofLease(request.request.lease)];
+      return [...writeAccess(request.request), ...leaseAccess(request.request.lease)];
     case "increment":
-      return toChange({ key: request.request.key, prevKv: true });
+      return writeAccess({ key: request.request.key, prevKv: true });
     case "delete-range":
-      return toChange(request.request);
+      return writeAccess(request.request);
     case "txn": {
       const { compare, success, failure } = request.request;
-      const compared = compare.map((range): Need => ({ mode: "read", range }));
+      const compared = compare.map((range): RequiredAccess => ({ mode: "read", range }));
       return [...compared, ...[...success, ...failure].flatMap((op) => permissionsFor(op, keysOf))];
     }
     case "compact":
       return [{ mode: "write", range: EVERY_KEY }];
     case "lease-revoke":
-      return ofLease(request.id);
+      return leaseAccess(request.id);
     case "lease-grant":
     case "lease-checkpoint":
     case "lease-expire":
@@ -77,13 +77,13 @@ export function permissionsFor(
   }
 }
 
-function toChange(range: ModelRange & { readonly prevKv?: boolean }): Need[] {
+function writeAccess(range: ModelRange & { readonly prevKv?: boolean }): RequiredAccess[] {
   const modes = range.prevKv === true ? (["write", "read"] as const) : (["write"] as const);
   return modes.map((mode) => ({ mode, range }));
 }
 
 /** Returns the state after an authorized change, or the reason for rejecting the change. */
-export function changedAccess(access: ModelAccess, change: AuthChange): ModelAccess | AuthRefusal {
+export function applyAuthChange(access: ModelAccess, change: AuthChange): ModelAccess | AuthRefusal {
   const { isEnabled, users } = access;
   switch (change.type) {
     case "enable": {
@@ -96,77 +96,82 @@ export function changedAccess(access: ModelAccess, change: AuthChange): ModelAcc
         : "root-role-missing";
     }
     case "disable":
-      return isEnabled ? revised(access, { isEnabled: false, tokenKey: NO_KEY }) : access;
+      return isEnabled ? withNextRevision(access, { isEnabled: false, tokenKey: NO_KEY }) : access;
     case "token-key":
       return isEnabled && access.tokenKey.length === 0 ? { ...access, tokenKey: change.tokenKey } : access;
     case "rotate-token-key": {
       const signedOut = users.map((user) => ({ ...user, since: access.revision + 1 }));
-      return isEnabled ? revised(access, { tokenKey: change.tokenKey, users: signedOut }) : "not-enabled";
+      return isEnabled ? withNextRevision(access, { tokenKey: change.tokenKey, users: signedOut }) : "not-enabled";
     }
     default:
-      return "user" in change ? changedUser(access, change) : changedRole(access, change);
+      return "user" in change ? applyUserChange(access, change) : applyRoleChange(access, change);
   }
 }
 
 type UserChange = Extract<AuthChange, { readonly user: string }>;
 type RoleChange = Exclude<Extract<AuthChange, { readonly role: string }>, UserChange>;
 
-function changedUser(access: ModelAccess, change: UserChange): ModelAccess | AuthRefusal {
+function applyUserChange(access: ModelAccess, change: UserChange): ModelAccess | AuthRefusal {
   const { user: name } = change;
   const user = access.users.find((each) => each.name === name);
-  const become = (next: User | undefined) => revised(access, { users: replaced(access.users, name, next) });
+  const withUser = (next: User | undefined) =>
+    withNextRevision(access, { users: replaceByName(access.users, name, next) });
   const since = access.revision + 1;
   if (change.type === "user-add") {
-    return user === undefined ? become({ name, roles: [], passwordHash: change.passwordHash, since }) : "user-exists";
+    return user === undefined ? withUser({ name, roles: [], passwordHash: change.passwordHash, since }) : "user-exists";
   }
   if (user === undefined) return "user-not-found";
   const isNeeded = access.isEnabled && name === ROOT;
   switch (change.type) {
     case "user-delete":
-      return isNeeded ? "root-is-needed" : become(undefined);
+      return isNeeded ? "root-is-needed" : withUser(undefined);
     case "user-password":
-      return become({ ...user, since, ...(user.passwordHash !== undefined && { passwordHash: change.passwordHash }) });
+      return withUser({
+        ...user,
+        since,
+        ...(user.passwordHash !== undefined && { passwordHash: change.passwordHash }),
+      });
     case "user-grant":
       if (change.role !== ROOT && !access.roles.some((role) => role.name === change.role)) return "role-not-found";
       return user.roles.includes(change.role)
         ? access
-        : become({ ...user, roles: [...user.roles, change.role].sort() });
+        : withUser({ ...user, roles: [...user.roles, change.role].sort() });
     case "user-revoke":
       if (isNeeded && change.role === ROOT) return "root-is-needed";
-      return user.roles.includes(change.role) ? become(without(user, change.role)) : "role-not-granted";
+      return user.roles.includes(change.role) ? withUser(withoutRole(user, change.role)) : "role-not-granted";
   }
 }
 
-function changedRole(access: ModelAccess, change: RoleChange): ModelAccess | AuthRefusal {
+function applyRoleChange(access: ModelAccess, change: RoleChange): ModelAccess | AuthRefusal {
   const { role: name } = change;
   const role = access.roles.find((each) => each.name === name);
-  const allow = (permissions: readonly KeyPermission[]) =>
-    revised(access, { roles: replaced(access.roles, name, { name, permissions }) });
-  if (change.type === "role-add") return role === undefined ? allow([]) : "role-exists";
+  const withPermissions = (permissions: readonly KeyPermission[]) =>
+    withNextRevision(access, { roles: replaceByName(access.roles, name, { name, permissions }) });
+  if (change.type === "role-add") return role === undefined ? withPermissions([]) : "role-exists";
   if (change.type === "role-delete" && access.isEnabled && name === ROOT) return "root-is-needed";
   if (role === undefined) return "role-not-found";
   if (change.type === "role-delete") {
-    const users = access.users.map((user) => without(user, name));
-    return revised(access, { users, roles: replaced(access.roles, name, undefined) });
+    const users = access.users.map((user) => withoutRole(user, name));
+    return withNextRevision(access, { users, roles: replaceByName(access.roles, name, undefined) });
   }
   const { permission } = change;
   const others = role.permissions.filter(
     ({ key, rangeEnd }) => order(key, permission.key) !== 0 || order(rangeEnd, permission.rangeEnd) !== 0,
   );
-  if (change.type === "role-grant") return allow([...others, permission].sort((a, b) => order(a.key, b.key)));
-  return others.length < role.permissions.length ? allow(others) : "permission-not-granted";
+  if (change.type === "role-grant") return withPermissions([...others, permission].sort((a, b) => order(a.key, b.key)));
+  return others.length < role.permissions.length ? withPermissions(others) : "permission-not-granted";
 }
 
-function revised(access: ModelAccess, change: Partial<ModelAccess>): ModelAccess {
+function withNextRevision(access: ModelAccess, change: Partial<ModelAccess>): ModelAccess {
   return { ...access, ...change, revision: access.revision + 1 };
 }
 
-function without(user: User, role: string): User {
+function withoutRole(user: User, role: string): User {
   return { ...user, roles: user.roles.filter((held) => held !== role) };
 }
 
 /** The list with `next` in place of the element of this name, sorted by name. */
-function replaced<Named extends { readonly name: string }>(
+function replaceByName<Named extends { readonly name: string }>(
   list: readonly Named[],
   name: string,
   next: Named | undefined,

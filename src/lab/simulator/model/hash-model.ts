@@ -3,17 +3,19 @@ import { crc32c, encodeText } from "../../../base/index.ts";
 import type { HashKv, KeyEvent, Refused } from "../../../db/mvcc/index.ts";
 import type { ModelStore } from "./store-model.ts";
 
-/** Returns the expected HashKV result at revision `asked`, for a store with the given current and compact revisions. */
+/**
+ * Returns the expected HashKV result at revision `requested`, for a store with the given current and compact revisions.
+ */
 export function hashKvOf(
   store: ModelStore,
-  asked: number,
+  requested: number,
   { revision, compactRevision }: Pick<ModelStore, "revision" | "compactRevision">,
 ): HashKv | Refused {
-  if (asked > revision) return { refused: "future-revision" };
-  if (asked > 0 && asked < compactRevision) return { refused: "compacted" };
-  const hashRevision = asked > 0 ? asked : revision;
-  const live = store.seenAt(hashRevision);
-  const kept = new Set(live.length > 0 ? live : store.seenAt(compactRevision));
+  if (requested > revision) return { refused: "future-revision" };
+  if (requested > 0 && requested < compactRevision) return { refused: "compacted" };
+  const hashRevision = requested > 0 ? requested : revision;
+  const live = store.visibleAt(hashRevision);
+  const kept = new Set(live.length > 0 ? live : store.visibleAt(compactRevision));
   let [hash, sub] = [crc32c(encodeText("key")), 0];
   for (const [at, { main, event }] of store.changes.entries()) {
     sub = store.changes[at - 1]?.main === main ? sub + 1 : 0;

@@ -15,23 +15,23 @@ export function order(a: Uint8Array, b: Uint8Array): number {
 export function covers(range: ModelRange, key: Uint8Array): boolean {
   const { rangeEnd } = range;
   if (rangeEnd === undefined || rangeEnd.length === 0) return order(range.key, key) === 0;
-  return order(range.key, key) <= 0 && (isOpen(range) || order(key, rangeEnd) < 0);
+  return order(range.key, key) <= 0 && (isUnbounded(range) || order(key, rangeEnd) < 0);
 }
 
-export function isOpen({ rangeEnd }: ModelRange): boolean {
+export function isUnbounded({ rangeEnd }: ModelRange): boolean {
   return rangeEnd?.length === 1 && rangeEnd[0] === 0;
 }
 
 /**
- * Returns whether `ranges` together cover every possible key of `asked`. A gap could only begin at the start of `asked`
- * or at the end of one of the ranges, so only those keys are tested.
+ * Returns whether `ranges` together cover every possible key of `requested`. A gap could only begin at the start of
+ * `requested` or at the end of one of the ranges, so only those keys are tested.
  */
-export function coverAll(ranges: readonly ModelRange[], asked: ModelRange): boolean {
+export function coverAll(ranges: readonly ModelRange[], requested: ModelRange): boolean {
   const ends = ranges
-    .filter((range) => !isOpen(range))
+    .filter((range) => !isUnbounded(range))
     .map(({ key, rangeEnd }) =>
       rangeEnd === undefined || rangeEnd.length === 0 ? Uint8Array.of(...key, 0) : rangeEnd,
     );
-  const suspects = [asked.key, ...ends.filter((end) => covers(asked, end))];
-  return suspects.every((key) => ranges.some((range) => covers(range, key)));
+  const possibleGaps = [requested.key, ...ends.filter((end) => covers(requested, end))];
+  return possibleGaps.every((key) => ranges.some((range) => covers(range, key)));
 }

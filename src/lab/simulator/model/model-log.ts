@@ -1,7 +1,7 @@
 // The committed log, replayed on the model. It keeps the result and the state after every entry, because members apply
 // an entry at different times.
 import { assert } from "../../../base/index.ts";
-import type { Attributed, AuthCommand } from "../../../db/auth/index.ts";
+import type { AuthCommand, WithPrincipal } from "../../../db/auth/index.ts";
 import type {
   Command,
   HashKv,
@@ -15,7 +15,7 @@ import type {
 } from "../../../db/mvcc/index.ts";
 import { decodeProposal, type MemberCommand, type MemberCommandResult } from "../../../db/replica/index.ts";
 import type { Entry, LogIndex, NodeId, Term } from "../../../raft/index.ts";
-import { changedAccess, type ModelAccess, NO_ACCESS_CONTROL, permissionsFor, refusalOf } from "./access-model.ts";
+import { applyAuthChange, type ModelAccess, NO_ACCESS_CONTROL, permissionsFor, refusalOf } from "./access-model.ts";
 import { ModelCluster, type ModelClusterState } from "./cluster-model.ts";
 import { hashKvOf } from "./hash-model.ts";
 import { ModelStore } from "./store-model.ts";
@@ -61,10 +61,10 @@ export class ModelLog {
   append(entry: Entry): ReplayedEntry {
     assert(entry.index === this.#entries.length, "entries are replayed in order, each once");
     const command = entry.type === "command" ? decodeProposal(entry.command) : undefined;
-    const objection = command && this.#cluster.whyInvalid(command);
+    const invalidReason = command && this.#cluster.whyInvalid(command);
     const result =
       entry.type === "membership" ? this.#cluster.changeMembership(entry.membership) : command && this.#apply(command);
-    this.#entries.push({ term: entry.term, command, objection, result, ...this.#states() });
+    this.#entries.push({ term: entry.term, command, objection: invalidReason, result, ...this.#states() });
     return this.at(entry.index);
   }
 
@@ -94,7 +94,7 @@ export class ModelLog {
   }
 
   /** The whole history, up to the last committed entry. */
-  get history(): Pick<ModelStore, "changes" | "seenAt" | "keysOf"> {
+  get history(): Pick<ModelStore, "changes" | "visibleAt" | "keysOf"> {
     return this.#store;
   }
 
@@ -121,14 +121,14 @@ export class ModelLog {
     }
   }
 
-  #changeAccess({ change, by }: AuthCommand & Attributed): MemberCommandResult {
-    const changed = refusalOf(this.#access, by, "root") ?? changedAccess(this.#access, change);
+  #changeAccess({ change, by }: AuthCommand & WithPrincipal): MemberCommandResult {
+    const changed = refusalOf(this.#access, by, "root") ?? applyAuthChange(this.#access, change);
     if (typeof changed === "string") return { refused: changed };
     this.#access = changed;
     return { type: "auth" };
   }
 
-  #changeStore(command: Command & Attributed): MemberCommandResult {
+  #changeStore(command: Command & WithPrincipal): MemberCommandResult {
     const keysOf = (lease: LeaseId) => this.#store.keysOf(lease, this.#store.revision);
     const refused = refusalOf(
       this.#access,

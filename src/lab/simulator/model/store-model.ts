@@ -44,16 +44,16 @@ export class ModelStore {
   revision = 1;
   compactRevision = -1;
   readonly leases = new Map<bigint, Lease>();
-  /** The lease IDs that puts may not grant, each with the time after which `#bar` drops the restriction. */
-  readonly #bars = new Map<LeaseId, number>();
+  /** The lease IDs that puts may not grant, each with the time after which `#blockLeaseId` drops the restriction. */
+  readonly #blockedLeaseIds = new Map<LeaseId, number>();
   /** The cluster's time in the current command. */
   #timeMs = 0;
 
   /** The live keys that a reader at `at` sees, in order: all of them, or those in `range`. */
-  seenAt(at: number, range?: ModelRange): StoredKeyValue[] {
+  visibleAt(at: number, range?: ModelRange): StoredKeyValue[] {
     const seen: StoredKeyValue[] = [];
-    for (let place = range === undefined ? 0 : this.#placeOf(range.key); ; place++) {
-      const next = this.#keys[place];
+    for (let index = range === undefined ? 0 : this.#indexOfKey(range.key); ; index++) {
+      const next = this.#keys[index];
       if (next === undefined || (range !== undefined && !covers(range, next.key))) return seen;
       const event = next.changes.findLast(({ main }) => main <= at)?.event;
       if (event?.type === "put") seen.push(event.kv);
@@ -75,7 +75,7 @@ export class ModelStore {
 
   /** The keys that are attached to a lease at a revision, in order. */
   keysOf(id: LeaseId, at: number): Uint8Array[] {
-    return this.seenAt(at).flatMap(({ key, lease }) => (lease === id ? [key] : []));
+    return this.visibleAt(at).flatMap(({ key, lease }) => (lease === id ? [key] : []));
   }
 
   /** Executes a range request. The second argument evaluates it against an earlier state of the store. */
@@ -87,7 +87,7 @@ export class ModelStore {
     if (revision > current) return { refused: "future-revision" };
     const at = revision <= 0 ? current : revision;
     if (at < compactRevision) return { refused: "compacted" };
-    const inRange = this.seenAt(at, request);
+    const inRange = this.visibleAt(at, request);
     const count = inRange.length;
     if (request.countOnly === true) return { revision: current, kvs: [], more: false, count };
     const { minModRevision = 0, maxModRevision = 0, minCreateRevision = 0, maxCreateRevision = 0 } = request;
@@ -115,27 +115,27 @@ export class ModelStore {
   apply(command: Command): Applied {
     const before = this.changes.length;
     this.#timeMs = ("timeMs" in command && command.timeMs) || 0;
-    const result = this.#carryOut(command);
+    const result = this.#executeCommand(command);
     const events = this.changes.slice(before).map(({ event }) => event);
     if (events.length > 0) this.revision++;
     return { result, events };
   }
 
   /** Returns the position of a key in `#keys`, or its insertion point. */
-  #placeOf(key: Uint8Array): number {
+  #indexOfKey(key: Uint8Array): number {
     return countWhile(this.#keys, (other) => order(other.key, key) < 0);
   }
 
   #record(change: Change): void {
     const { key } = change.event.kv;
-    const place = this.#placeOf(key);
-    const known = this.#keys[place];
+    const index = this.#indexOfKey(key);
+    const known = this.#keys[index];
     if (known !== undefined && order(known.key, key) === 0) known.changes.push(change);
-    else this.#keys.splice(place, 0, { key, changes: [change] });
+    else this.#keys.splice(index, 0, { key, changes: [change] });
     this.changes.push(change);
   }
 
-  #carryOut(command: Command): Applied["result"] {
+  #executeCommand(command: Command): Applied["result"] {
     const { revision } = this;
     switch (command.type) {
       case "put": {
@@ -158,7 +158,7 @@ export class ModelStore {
         this.leases.set(command.id, { id: command.id, ttlSeconds: command.ttlSeconds, remainingSeconds: 0 });
         return { type: "lease-grant", revision, id: command.id, ttlSeconds: command.ttlSeconds };
       case "lease-revoke": {
-        if (command.barMs !== undefined) this.#bar(command.id, command.barMs);
+        if (command.barMs !== undefined) this.#blockLeaseId(command.id, command.barMs);
         if (!this.leases.delete(command.id) && command.barMs === undefined) return { refused: "lease-not-found" };
         const held = this.keysOf(command.id, revision);
         for (const key of held) this.#delete(key);
@@ -177,14 +177,14 @@ export class ModelStore {
   }
 
   #increment({ key, delta, expiry }: IncrementRequest): Applied["result"] {
-    const [old] = this.seenAt(this.revision, { key });
+    const [old] = this.visibleAt(this.revision, { key });
     const text = old === undefined ? "0" : String.fromCharCode(...old.value);
     if (!/^-?\d+$/.test(text)) return { refused: "not-a-counter" };
     const sum = BigInt(text) + BigInt(delta);
     if ([BigInt(text), sum].some((number) => number ** 2n >= 2n ** 106n)) return { refused: "counter-overflow" };
     if (old === undefined && expiry !== undefined) {
       if (this.leases.has(expiry.lease)) return { refused: "lease-exists" };
-      if (this.#bars.has(expiry.lease)) return { refused: "lease-not-found" };
+      if (this.#blockedLeaseIds.has(expiry.lease)) return { refused: "lease-not-found" };
     }
     const { revision } = this.#put({ key, value: encodeText(`${sum}`), ...(old ? { ignoreLease: true } : expiry) });
     const lease = old?.lease ?? expiry?.lease ?? 0n;
@@ -200,27 +200,28 @@ export class ModelStore {
         deadlineMs === undefined ? [] : { id, deadlineMs, keys: this.keysOf(id, revision) },
       )
       .sort((a, b) => a.deadlineMs - b.deadlineMs || Number(a.id - b.id));
-    const ended = keyLeases.filter(
-      ({ id, deadlineMs, keys }, place) =>
-        (deadlineMs < timeMs && place < countMax) || (keys.length === 0 && orphans.includes(id)),
+    const expired = keyLeases.filter(
+      ({ id, deadlineMs, keys }, index) =>
+        (deadlineMs < timeMs && index < countMax) || (keys.length === 0 && orphans.includes(id)),
     );
-    const keys = ended.flatMap((lease) => lease.keys);
+    const keys = expired.flatMap((lease) => lease.keys);
     for (const key of keys) this.#delete(key);
-    for (const { id } of ended) this.leases.delete(id);
-    return { type: "lease-expire", revision: keys.length > 0 ? revision + 1 : revision, expired: ended.length };
+    for (const { id } of expired) this.leases.delete(id);
+    return { type: "lease-expire", revision: keys.length > 0 ? revision + 1 : revision, expired: expired.length };
   }
 
   /** Blocks a lease ID for `barMs`, and drops all expired blocks. No run reaches the real store's limit per cleanup. */
-  #bar(id: LeaseId, barMs: number): void {
-    for (const [other, untilMs] of this.#bars) if (untilMs < this.#timeMs) this.#bars.delete(other);
-    this.#bars.set(id, Math.max(this.#bars.get(id) ?? 0, this.#timeMs + barMs));
+  #blockLeaseId(id: LeaseId, barMs: number): void {
+    for (const [other, untilMs] of this.#blockedLeaseIds)
+      if (untilMs < this.#timeMs) this.#blockedLeaseIds.delete(other);
+    this.#blockedLeaseIds.set(id, Math.max(this.#blockedLeaseIds.get(id) ?? 0, this.#timeMs + barMs));
   }
 
   #checkLease({ lease = 0n, ttlSeconds, grantSeconds }: PutRequest): Refused | undefined {
     if (this.leases.has(lease) && grantSeconds !== undefined) return { refused: "lease-exists" };
     if (this.leases.has(lease) || lease === 0n) return undefined;
     const isPlain = ttlSeconds === undefined && grantSeconds === undefined;
-    return isPlain || this.#bars.has(lease) ? { refused: "lease-not-found" } : undefined;
+    return isPlain || this.#blockedLeaseIds.has(lease) ? { refused: "lease-not-found" } : undefined;
   }
 
   /** Returns a key's lease after a put. As needed, grants the lease, moves its deadline, or makes it ordinary. */
@@ -243,14 +244,14 @@ export class ModelStore {
 
   #checkPut(request: PutRequest): Refused | undefined {
     const { key, ignoreValue, ignoreLease } = request;
-    const exists = this.seenAt(this.revision, { key }).length > 0;
+    const exists = this.visibleAt(this.revision, { key }).length > 0;
     if ((ignoreValue === true || ignoreLease === true) && !exists) return { refused: "key-not-found" };
     return this.#checkLease(request);
   }
 
   #put(request: PutRequest): StorePutResult {
     const main = this.revision + 1;
-    const [old] = this.seenAt(main, { key: request.key });
+    const [old] = this.visibleAt(main, { key: request.key });
     const kv: StoredKeyValue = {
       key: request.key,
       value: request.ignoreValue === true && old !== undefined ? old.value : request.value,
@@ -270,11 +271,11 @@ export class ModelStore {
     this.#record({ main, event: { type: "delete", kv } });
   }
 
-  #deleteRange(request: ModelRange & { readonly prevKv?: boolean }, begun: number): StoreDeleteResult {
-    const doomed = this.seenAt(begun + 1, request);
-    for (const { key } of doomed) this.#delete(key);
-    const revision = this.changes.at(-1)?.main === begun + 1 ? begun + 1 : begun;
-    return { revision, deleted: doomed.length, prevKvs: request.prevKv === true ? doomed : [] };
+  #deleteRange(request: ModelRange & { readonly prevKv?: boolean }, startRevision: number): StoreDeleteResult {
+    const deletedKvs = this.visibleAt(startRevision + 1, request);
+    for (const { key } of deletedKvs) this.#delete(key);
+    const revision = this.changes.at(-1)?.main === startRevision + 1 ? startRevision + 1 : startRevision;
+    return { revision, deleted: deletedKvs.length, prevKvs: request.prevKv === true ? deletedKvs : [] };
   }
 
   #txn(request: TxnRequest): Applied["result"] {
@@ -282,7 +283,7 @@ export class ModelStore {
     const decide = (txn: TxnRequest): void => {
       decisions.set(
         txn,
-        txn.compare.every((compare) => this.#holds(compare)),
+        txn.compare.every((compare) => this.#evaluateCompare(compare)),
       );
       for (const op of this.#branch(txn, decisions)) if (op.type === "txn") decide(op.request);
     };
@@ -328,9 +329,9 @@ export class ModelStore {
     return { revision: 0, succeeded: decisions.get(txn) === true, responses };
   }
 
-  #holds(compare: Compare): boolean {
+  #evaluateCompare(compare: Compare): boolean {
     const absent = { value: new Uint8Array(0), createRevision: 0, modRevision: 0, version: 0, lease: 0n };
-    const inRange: Omit<StoredKeyValue, "key">[] = this.seenAt(this.revision, compare);
+    const inRange: Omit<StoredKeyValue, "key">[] = this.visibleAt(this.revision, compare);
     if (inRange.length === 0 && compare.target === "value") return false;
     return (inRange.length === 0 ? [absent] : inRange).every((kv) => {
       const sign = this.#difference(compare, kv);

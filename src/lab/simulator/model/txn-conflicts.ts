@@ -1,6 +1,6 @@
 // The reference model of etcd's rule that a transaction must not modify the same key twice.
 import type { RequestOp, TxnRequest } from "../../../db/mvcc/index.ts";
-import { covers, isOpen } from "./key-ranges.ts";
+import { covers, isUnbounded } from "./key-ranges.ts";
 
 type Write = Extract<RequestOp, { type: "put" | "delete-range" }>;
 
@@ -11,7 +11,7 @@ type Write = Extract<RequestOp, { type: "put" | "delete-range" }>;
 export function conflictIn({ success, failure }: TxnRequest): "none" | "refused" | "tolerated" {
   const found = [success, failure].flatMap((ops) => [
     ...ops.flatMap((op) => (op.type === "txn" ? [conflictIn(op.request)] : [])),
-    ...ops.flatMap((one, at) => ops.flatMap((other, place) => (at === place ? [] : conflictsOf(one, other)))),
+    ...ops.flatMap((one, at) => ops.flatMap((other, otherAt) => (at === otherAt ? [] : conflictsOf(one, other)))),
     ...ops.flatMap((op, at) => (needsChangedKey(op, ops.slice(0, at)) ? ["refused"] : [])),
   ]);
   if (found.includes("refused")) return "refused";
@@ -23,13 +23,17 @@ function conflictsOf(one: RequestOp, other: RequestOp): ("refused" | "tolerated"
   const keys = writesOf(one).flatMap(({ type, request }) => (type === "put" ? [request.key] : []));
   return writesOf(other)
     .filter(({ request }) => keys.some((key) => covers(request, key)))
-    .map((write) => (write.type === "put" || (write === other && !isOpen(write.request)) ? "refused" : "tolerated"));
+    .map((write) =>
+      write.type === "put" || (write === other && !isUnbounded(write.request)) ? "refused" : "tolerated",
+    );
 }
 
 /** Whether a put in `op` keeps the value or lease of a key that one of the `earlier` operations may have changed. */
 function needsChangedKey(op: RequestOp, earlier: readonly RequestOp[]): boolean {
   const changes = earlier.flatMap(writesOf);
-  return writesOf(op).some((put) => keeps(put) && changes.some(({ request }) => covers(request, put.request.key)));
+  return writesOf(op).some(
+    (put) => keepsValueOrLease(put) && changes.some(({ request }) => covers(request, put.request.key)),
+  );
 }
 
 /** Whether a put among these executed operations keeps the value or lease of a key whose last change deleted it. */
@@ -37,7 +41,7 @@ export function keepsDeletedKey(executed: readonly RequestOp[]): boolean {
   const writes = executed.flatMap(writesOf);
   const lastChange = (key: Uint8Array, before: number) =>
     writes.slice(0, before).findLast(({ request }) => covers(request, key));
-  return writes.some((put, at) => keeps(put) && lastChange(put.request.key, at)?.type === "delete-range");
+  return writes.some((put, at) => keepsValueOrLease(put) && lastChange(put.request.key, at)?.type === "delete-range");
 }
 
 /** Whether a deletion follows a put of one of its keys, in whatever branch. */
@@ -48,7 +52,7 @@ export function deletesOwnPut(request: TxnRequest): boolean {
   return writes.some((put, at) => put.type === "put" && isDeleted(put.request.key, at));
 }
 
-function keeps({ type, request }: Write): boolean {
+function keepsValueOrLease({ type, request }: Write): boolean {
   return type === "put" && (request.ignoreValue === true || request.ignoreLease === true);
 }
 

@@ -16,8 +16,8 @@ import { RELEASED_AFTER_MS } from "./network.ts";
 interface HeldMessage {
   readonly deliver: () => void;
   /** Counters at the message's arrival: leader changes, the receiver's starts, and the receiver's requests. */
-  readonly leaders: number;
-  readonly lives: number;
+  readonly leaderChanges: number;
+  readonly startCount: number;
   readonly requests: number;
 }
 
@@ -33,7 +33,7 @@ export class Holds {
   readonly #queue: EventQueue;
   readonly #coverage: CoverageCounter;
   readonly #holds = new Map<SimulatedMachine, Hold>();
-  #leaders = 0;
+  #leaderChanges = 0;
 
   constructor(queue: EventQueue, coverage: CoverageCounter) {
     this.#queue = queue;
@@ -51,10 +51,16 @@ export class Holds {
   }
 
   /** Calls `deliver` now, or when the message is released. */
-  pass(receiver: SimulatedMachine, type: string, deliver: () => void): void {
+  deliverOrHold(receiver: SimulatedMachine, type: string, deliver: () => void): void {
     const hold = this.#holds.get(receiver);
     if (hold?.type !== type) deliver();
-    else hold.messages.push({ deliver, leaders: this.#leaders, lives: receiver.lives, requests: hold.requests });
+    else
+      hold.messages.push({
+        deliver,
+        leaderChanges: this.#leaderChanges,
+        startCount: receiver.startCount,
+        requests: hold.requests,
+      });
   }
 
   /** Delivers the oldest `count` messages. Without `count` it delivers all, and ends the hold. */
@@ -62,12 +68,15 @@ export class Holds {
     const hold = this.#holds.get(receiver);
     if (hold === undefined) return;
     if (count === undefined) this.#holds.delete(receiver);
-    for (const { deliver, leaders, lives, requests } of hold.messages.splice(0, count ?? hold.messages.length)) {
-      const [isRepeated, isReplaced] = [hold.requests > requests, this.#leaders > leaders];
-      if (isRepeated) this.#coverage.note("answers held until the next request");
-      if (isReplaced) this.#coverage.note("messages held until the leader was replaced");
-      if (isRepeated && isReplaced) this.#coverage.note("answers held across a request and a change of leader");
-      if (receiver.lives > lives) this.#coverage.note("messages held across a restart");
+    for (const { deliver, leaderChanges, startCount, requests } of hold.messages.splice(
+      0,
+      count ?? hold.messages.length,
+    )) {
+      const [isRepeated, isReplaced] = [hold.requests > requests, this.#leaderChanges > leaderChanges];
+      if (isRepeated) this.#coverage.increment("answers held until the next request");
+      if (isReplaced) this.#coverage.increment("messages held until the leader was replaced");
+      if (isRepeated && isReplaced) this.#coverage.increment("answers held across a request and a change of leader");
+      if (receiver.startCount > startCount) this.#coverage.increment("messages held across a restart");
       this.#queue.after(RELEASED_AFTER_MS, deliver);
     }
   }
@@ -78,6 +87,6 @@ export class Holds {
   }
 
   leaderChanged(): void {
-    this.#leaders++;
+    this.#leaderChanges++;
   }
 }

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { CoverageCounter } from "../coverage.ts";
 import { EventQueue } from "../event-queue.ts";
-import { type Choices, DrawnChoices, ReplayedChoices } from "../faults/choices.ts";
+import { type Choices, RandomChoices, ReplayedChoices } from "../faults/choices.ts";
 import type { Decision } from "../faults/decisions.ts";
 import { defaultSettings } from "../scenario.ts";
 import type { RunSettings } from "../settings.ts";
-import { RELEASED_AFTER_MS, type Sent, SimulatedNetwork } from "./network.ts";
+import { type Envelope, RELEASED_AFTER_MS, SimulatedNetwork } from "./network.ts";
 
 const NAMES = ["n1", "n2", "c1"];
 const DELAY_MS = 10;
@@ -35,7 +35,7 @@ function networkWith(choices: Choices) {
     coverage: new CoverageCounter(),
     observer: {
       delivered: ({ type: text }) => delivered.push({ text, at: queue.now }),
-      dropped: ({ type: text }, _sent: Sent, reason) => dropped.push(`${text}: ${reason}`),
+      dropped: ({ type: text }, _sent: Envelope, reason) => dropped.push(`${text}: ${reason}`),
     },
   });
   const run = (until: number) => {
@@ -119,7 +119,7 @@ test("after the network heals, overdue earlier messages are dropped, but new mes
 function networkThatHolds() {
   const quiet = { loss: 0, duplication: 0, jitter: 0, holding: 0, heldMaxMs: 500, heldType: "TimeoutNow" } as const;
   const settings = { ...SETTINGS, network: { ...SETTINGS.network, ...quiet } };
-  const choices = new DrawnChoices({ settings, seed: "1", names: NAMES, record: undefined });
+  const choices = new RandomChoices({ settings, seed: "1", names: NAMES, record: undefined });
   return networkWith(choices);
 }
 

@@ -10,16 +10,16 @@ export type LossReason = "loss" | "partition";
 /** Observes the fate of each message. */
 export interface NetworkObserver<Message> {
   /** Called when the message arrives. */
-  delivered(message: Message, sent: Sent): void;
-  dropped(message: Message, sent: Sent, reason: LossReason): void;
+  delivered(message: Message, sent: Envelope): void;
+  dropped(message: Message, sent: Envelope, reason: LossReason): void;
 }
 
 /** A message in flight. */
-export interface Sent {
+export interface Envelope {
   readonly from: number;
   readonly to: number;
   /** Which of the sender's processes sent it, counted from 1. */
-  readonly life: number;
+  readonly startCount: number;
   /** Unique within the run, from 1 on. */
   readonly id: number;
 }
@@ -27,7 +27,7 @@ export interface Sent {
 /** The remaining delay of a released message. The odd value avoids ties with other events. */
 export const RELEASED_AFTER_MS = 1.0037;
 
-interface Held {
+interface HeldMessage {
   /** Delivers the message, unless it has already arrived. */
   readonly release: () => void;
 }
@@ -46,8 +46,8 @@ export class SimulatedNetwork<Message extends { readonly type: string }> {
   readonly #cut: Uint8Array;
   /** Until when a link is clogged. */
   readonly #cloggedUntil: Float64Array;
-  #held: Held[] = [];
-  #ids = 0;
+  #held: HeldMessage[] = [];
+  #lastId = 0;
   /** Messages up to this id are dropped if they arrive after `#lateAfter`. */
   #lastBeforeHealing = 0;
   #lateAfter = Number.POSITIVE_INFINITY;
@@ -74,28 +74,31 @@ export class SimulatedNetwork<Message extends { readonly type: string }> {
 
   /** Numbers a message that is about to be sent. */
   newId(): number {
-    return ++this.#ids;
+    return ++this.#lastId;
   }
 
-  send(message: Message, { from, to, life = 1, id = this.newId() }: Pick<Sent, "from" | "to"> & Partial<Sent>): void {
+  send(
+    message: Message,
+    { from, to, startCount = 1, id = this.newId() }: Pick<Envelope, "from" | "to"> & Partial<Envelope>,
+  ): void {
     const link = from * this.#names.length + to;
-    const sent: Sent = { from, to, life, id };
+    const sent: Envelope = { from, to, startCount, id };
     const n = (this.#sent[link] ?? 0) + 1;
     this.#sent[link] = n;
-    const arrivals = this.#onceForClients(sent, this.#choices.arrivals(link, n, message.type));
+    const arrivals = this.#dropClientDuplicates(sent, this.#choices.arrivals(link, n, message.type));
     if (this.#cut[link] === 1) {
       this.#observer.dropped(message, sent, "partition");
       return;
     }
     if (arrivals.length === 0) {
-      this.#coverage.note("messages lost");
+      this.#coverage.increment("messages lost");
       this.#observer.dropped(message, sent, "loss");
       return;
     }
-    if (arrivals.length > 1) this.#coverage.note("messages doubled");
+    if (arrivals.length > 1) this.#coverage.increment("messages doubled");
     const clogged = (this.#cloggedUntil[link] ?? 0) - this.#queue.now;
     if (this.#choices.isHeld) this.#hold(message, { sent, link, n, clogged, delay: arrivals[0] ?? 0 });
-    else for (const delay of arrivals) this.#carry(message, sent, Math.max(delay, clogged));
+    else for (const delay of arrivals) this.#scheduleArrival(message, sent, Math.max(delay, clogged));
   }
 
   /** Cuts exactly these links. Messages in flight on them are lost too. */
@@ -116,7 +119,7 @@ export class SimulatedNetwork<Message extends { readonly type: string }> {
   heal(cut: readonly string[], withinMs: number): void {
     this.#cloggedUntil.fill(0);
     this.partition(cut);
-    this.#lastBeforeHealing = this.#ids;
+    this.#lastBeforeHealing = this.#lastId;
     this.#lateAfter = this.#queue.now + withinMs;
   }
 
@@ -131,16 +134,16 @@ export class SimulatedNetwork<Message extends { readonly type: string }> {
   }
 
   /** Clients use connections, which never duplicate a message. */
-  #onceForClients({ from, to }: Sent, arrivals: readonly number[]): readonly number[] {
+  #dropClientDuplicates({ from, to }: Envelope, arrivals: readonly number[]): readonly number[] {
     const doubled = arrivals.length > 1 && (from >= this.#replicas || to >= this.#replicas);
     return doubled ? arrivals.slice(0, 1) : arrivals;
   }
 
-  #carry(message: Message, sent: Sent, delay: number): void {
+  #scheduleArrival(message: Message, sent: Envelope, delay: number): void {
     this.#queue.after(delay, () => this.#arrive(message, sent));
   }
 
-  #arrive(message: Message, sent: Sent): void {
+  #arrive(message: Message, sent: Envelope): void {
     if (this.#cut[sent.from * this.#names.length + sent.to] === 1) this.#observer.dropped(message, sent, "partition");
     else if (this.#queue.now > this.#lateAfter && sent.id <= this.#lastBeforeHealing) {
       this.#observer.dropped(message, sent, "loss");
@@ -149,9 +152,9 @@ export class SimulatedNetwork<Message extends { readonly type: string }> {
 
   #hold(
     message: Message,
-    { sent, link, n, clogged, delay }: { sent: Sent; link: number; n: number; clogged: number; delay: number },
+    { sent, link, n, clogged, delay }: { sent: Envelope; link: number; n: number; clogged: number; delay: number },
   ): void {
-    this.#coverage.note("messages held");
+    this.#coverage.increment("messages held");
     const sentAt = this.#queue.now;
     let waiting = true;
     const arrive = () => {
@@ -164,7 +167,7 @@ export class SimulatedNetwork<Message extends { readonly type: string }> {
       // Computed relative to `sentAt`, as a replay does, so that both round to the same time.
       const arrivesAfter = Math.max(this.#queue.now - sentAt, clogged) + RELEASED_AFTER_MS;
       if (!waiting || sentAt + arrivesAfter >= due) return;
-      this.#coverage.note("held messages released by a change of leader");
+      this.#coverage.increment("held messages released by a change of leader");
       this.#choices.released(link, n, arrivesAfter);
       this.#queue.at(sentAt + arrivesAfter, arrive);
     };

@@ -9,31 +9,34 @@ export interface PartitionShape {
 }
 
 /** Picks a random partition. Shapes that target one node prefer `likely`, which is usually the leader. */
-export function drawCut(prng: Prng, { nodes, likely }: { nodes: readonly string[]; likely: string }): PartitionShape {
-  const one = prng.chance(0.5) ? likely : prng.pick(nodes);
-  const half = drawSide(prng, nodes);
-  const apart = (from: string, to: string) => half.has(from) !== half.has(to);
+export function randomPartition(
+  prng: Prng,
+  { nodes, likely }: { nodes: readonly string[]; likely: string },
+): PartitionShape {
+  const target = prng.chance(0.5) ? likely : prng.pick(nodes);
+  const half = randomSide(prng, nodes);
+  const crossesSides = (from: string, to: string) => half.has(from) !== half.has(to);
   const bridge = prng.pick(nodes);
   const shape = prng.pick(["heal", "split", "split", "isolate", "deaf", "mute", "one-way", "bridge", "ring"] as const);
   switch (shape) {
     case "heal":
       return { cut: [], situation: undefined };
     case "split":
-      return { cut: linksWhere(nodes, apart), situation: "partitions" };
+      return { cut: linksWhere(nodes, crossesSides), situation: "partitions" };
     case "isolate":
-      return { cut: linksWhere(nodes, (from, to) => from === one || to === one), situation: "partitions" };
+      return { cut: linksWhere(nodes, (from, to) => from === target || to === target), situation: "partitions" };
     case "deaf":
-      return { cut: linksWhere(nodes, (_from, to) => to === one), situation: "partitions in one direction" };
+      return { cut: linksWhere(nodes, (_from, to) => to === target), situation: "partitions in one direction" };
     case "mute":
-      return { cut: linksWhere(nodes, (from) => from === one), situation: "partitions in one direction" };
+      return { cut: linksWhere(nodes, (from) => from === target), situation: "partitions in one direction" };
     case "one-way":
       return {
-        cut: linksWhere(nodes, (from, to) => apart(from, to) && half.has(from)),
+        cut: linksWhere(nodes, (from, to) => crossesSides(from, to) && half.has(from)),
         situation: "partitions in one direction",
       };
     case "bridge":
       return {
-        cut: linksWhere(nodes, (from, to) => apart(from, to) && from !== bridge && to !== bridge),
+        cut: linksWhere(nodes, (from, to) => crossesSides(from, to) && from !== bridge && to !== bridge),
         situation: "partitions with a bridge",
       };
     case "ring":
@@ -50,7 +53,7 @@ export function linksWhere(nodes: readonly string[], isCut: (from: string, to: s
 }
 
 /** Picks one side of a partition: either by a coin flip for each node, or as a subset of uniformly random size. */
-function drawSide(prng: Prng, nodes: readonly string[]): ReadonlySet<string> {
+function randomSide(prng: Prng, nodes: readonly string[]): ReadonlySet<string> {
   if (prng.chance(0.5)) return new Set(nodes.filter(() => prng.chance(0.5)));
   return new Set(prng.shuffle(nodes).slice(0, prng.integer({ from: 1, to: nodes.length })));
 }

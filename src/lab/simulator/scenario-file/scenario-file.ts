@@ -36,18 +36,18 @@ export function formatScenarioFile(
     ["expect", expect],
     ["liveness", liveness],
   ] as const;
-  const lines = fields.map(([name, value]) => `  ${JSON.stringify(name)}: ${inline(value)},`);
+  const lines = fields.map(([name, value]) => `  ${JSON.stringify(name)}: ${formatInline(value)},`);
   const different = Object.entries(differingSettings(settings));
   return [
     ...remarks.flatMap((remark) => remark.split("\n")).map((line) => `// ${line}`.trimEnd()),
     "{",
     ...lines,
-    block(
+    formatBlock(
       "settings",
       "{}",
-      different.map(([name, value]) => `${JSON.stringify(name)}: ${inline(value)}`),
+      different.map(([name, value]) => `${JSON.stringify(name)}: ${formatInline(value)}`),
     ),
-    `${block("decisions", "[]", decisions.map(inline)).slice(0, -1)}`,
+    `${formatBlock("decisions", "[]", decisions.map(formatInline)).slice(0, -1)}`,
     "}",
     "",
   ].join("\n");
@@ -58,17 +58,17 @@ export function parseScenarioFile(text: string, file: string): ScenarioFile {
   const parsed = scenarioSchema.safeParse(parseJson(text, file));
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
-    const place =
+    const fieldPath =
       issue?.path.map((step) => (typeof step === "number" ? `[${step}]` : `.${String(step)}`)).join("") ?? "";
     throw new ScenarioFileError(
-      `${file}: ${place.replace(/^\./, "") || "the file"}: ${issue?.message ?? "is malformed"}`,
+      `${file}: ${fieldPath.replace(/^\./, "") || "the file"}: ${issue?.message ?? "is malformed"}`,
     );
   }
   const { seed, expect, liveness, decisions } = parsed.data;
   const settings = settingsOf(parsed.data, file);
   for (const [at, decision] of decisions.entries())
     requireNames(decision, { settings, place: `${file}: decisions[${at}]` });
-  return { expect, scenario: { seed, liveness, settings, decisions: decisions.map(withoutAbsent) } };
+  return { expect, scenario: { seed, liveness, settings, decisions: decisions.map(withoutUndefined) } };
 }
 
 /** Whether a run had the expected outcome. */
@@ -93,9 +93,9 @@ const DEFAULTS = { ...defaultSettings, database: defaultDatabase };
 function differingSettings(settings: RunSettings): Record<string, unknown> {
   const { nodes, voters, safetyMs, clocks } = settings;
   const sections = SECTIONS.flatMap((section) => {
-    const usual: Readonly<Record<string, unknown>> = { ...DEFAULTS[section] };
-    const isUsual = (name: string, value: unknown) => JSON.stringify(value) === JSON.stringify(usual[name]);
-    const different = Object.entries(settings[section] ?? {}).filter(([name, value]) => !isUsual(name, value));
+    const defaults: Readonly<Record<string, unknown>> = { ...DEFAULTS[section] };
+    const isDefault = (name: string, value: unknown) => JSON.stringify(value) === JSON.stringify(defaults[name]);
+    const different = Object.entries(settings[section] ?? {}).filter(([name, value]) => !isDefault(name, value));
     return different.length === 0 ? [] : [[section, Object.fromEntries(different)]];
   });
   return {
@@ -108,7 +108,7 @@ function differingSettings(settings: RunSettings): Record<string, unknown> {
 }
 
 function settingsOf({ settings, system }: ScenarioText, file: string): RunSettings {
-  const given = withoutAbsent(settings);
+  const given = withoutUndefined(settings);
   const letter = system === "members" ? "a" : "n";
   const nodes = given.nodes ?? [1, 2, 3].map((number) => `${letter}${number}`);
   const misnamed = nodes.find((node) => !node.startsWith(letter));
@@ -119,10 +119,10 @@ function settingsOf({ settings, system }: ScenarioText, file: string): RunSettin
   if (system === "core" && given.database !== undefined)
     throw new ScenarioFileError(`${file}: settings.database: is allowed only with "system": "members"`);
   const voters = given.voters ?? nodes;
-  const stranger = voters.find((voter) => !nodes.includes(voter));
-  if (stranger !== undefined)
-    throw new ScenarioFileError(`${file}: settings.voters: ${stranger} is not one of the nodes`);
-  const raft: RunSettings["raft"] = { ...defaultSettings.raft, ...withoutAbsent(given.raft ?? {}) };
+  const unknownVoter = voters.find((voter) => !nodes.includes(voter));
+  if (unknownVoter !== undefined)
+    throw new ScenarioFileError(`${file}: settings.voters: ${unknownVoter} is not one of the nodes`);
+  const raft: RunSettings["raft"] = { ...defaultSettings.raft, ...withoutUndefined(given.raft ?? {}) };
   try {
     raftConfig({ ...raft, id: "n1" });
   } catch (error) {
@@ -134,10 +134,10 @@ function settingsOf({ settings, system }: ScenarioText, file: string): RunSettin
     voters,
     raft,
     clocks: given.clocks ?? {},
-    ...(system === "members" && { database: { ...defaultDatabase, ...withoutAbsent(given.database ?? {}) } }),
-    network: { ...defaultSettings.network, ...withoutAbsent(given.network ?? {}) },
-    process: { ...defaultSettings.process, ...withoutAbsent(given.process ?? {}) },
-    clients: { ...defaultSettings.clients, ...withoutAbsent(given.clients ?? {}) },
+    ...(system === "members" && { database: { ...defaultDatabase, ...withoutUndefined(given.database ?? {}) } }),
+    network: { ...defaultSettings.network, ...withoutUndefined(given.network ?? {}) },
+    process: { ...defaultSettings.process, ...withoutUndefined(given.process ?? {}) },
+    clients: { ...defaultSettings.clients, ...withoutUndefined(given.clients ?? {}) },
     safetyMs: given.safetyMs ?? defaultSettings.safetyMs,
   };
 }
@@ -159,13 +159,13 @@ function requireNames(
     ...("changes" in decision ? decision.changes.map(({ id }) => id) : []),
   ];
   const known = [...settings.nodes, ...clients];
-  const stranger = named.find((name) => !known.includes(name));
-  if (stranger !== undefined)
-    throw new ScenarioFileError(`${place}: unknown name ${stranger}; expected one of ${known.join(", ")}`);
+  const unknownName = named.find((name) => !known.includes(name));
+  if (unknownName !== undefined)
+    throw new ScenarioFileError(`${place}: unknown name ${unknownName}; expected one of ${known.join(", ")}`);
 }
 
 /** Returns a deep copy without the fields whose value is undefined. */
-function withoutAbsent<Fields extends object>(fields: Fields): Present<Fields> {
+function withoutUndefined<Fields extends object>(fields: Fields): Present<Fields> {
   return JSON.parse(JSON.stringify(fields));
 }
 
@@ -173,15 +173,15 @@ type Present<Fields> = Fields extends object
   ? { [Name in keyof Fields]: Present<Exclude<Fields[Name], undefined>> }
   : Fields;
 
-function block(name: string, empty: string, lines: readonly string[]): string {
+function formatBlock(name: string, empty: string, lines: readonly string[]): string {
   if (lines.length === 0) return `  "${name}": ${empty},`;
   return `  "${name}": ${empty[0]}\n${lines.map((line) => `    ${line}`).join(",\n")}\n  ${empty[1]},`;
 }
 
 /** JSON on one line, with spaces. */
-function inline(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(inline).join(", ")}]`;
+function formatInline(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(formatInline).join(", ")}]`;
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   const fields = Object.entries(value).filter(([, each]) => each !== undefined);
-  return `{ ${fields.map(([name, each]) => `${JSON.stringify(name)}: ${inline(each)}`).join(", ")} }`;
+  return `{ ${fields.map(([name, each]) => `${JSON.stringify(name)}: ${formatInline(each)}`).join(", ")} }`;
 }

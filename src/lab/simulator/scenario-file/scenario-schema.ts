@@ -4,7 +4,7 @@ import { boundaries, type HoldableType, REQUEST_OF } from "../faults/decisions.t
 import { defaultDatabase } from "../scenario.ts";
 import { callRequest } from "./call-schema.ts";
 
-const whole = (from: number, to: number) => {
+const integerBetween = (from: number, to: number) => {
   const error = `must be a whole number from ${from} to ${to}`;
   return z.int({ error }).min(from, { error }).max(to, { error });
 };
@@ -17,14 +17,14 @@ const ms = z
 
 const node = z.string({ error: "must be the id of a replica" });
 const link = z.string().regex(/^\w+>\w+$/, { error: 'must be a link, such as "n1>n2"' });
-const count = whole(1, Number.MAX_SAFE_INTEGER);
-const death = { downMs: ms, damage: whole(0, 2 ** 32 - 1).optional() };
+const count = integerBetween(1, Number.MAX_SAFE_INTEGER);
+const crashFields = { downMs: ms, damage: integerBetween(0, 2 ** 32 - 1).optional() };
 
 const request = z.strictObject({
   kind: z.enum(["get", "put", "append", "cas", "create", "delete"], {
     error: "must be get, put or cas; for the core also append, for members create and delete",
   }),
-  key: whole(0, 1_000_000_000),
+  key: integerBetween(0, 1_000_000_000),
   value: z.string().optional(),
   expected: z.string().optional(),
 });
@@ -34,14 +34,14 @@ const change = z.strictObject({
   id: node,
 });
 
-const lease = whole(1, Number.MAX_SAFE_INTEGER);
+const lease = integerBetween(1, Number.MAX_SAFE_INTEGER);
 const name = z
   .string()
   .regex(/^(?!k\d+$)./s, { error: "must be a key that the simulated clients do not use (k1, k2, ...)" });
 const memberRequest = z.discriminatedUnion(
   "kind",
   [
-    z.strictObject({ kind: z.literal("lease-grant"), lease, ttlSeconds: whole(1, 1_000_000) }),
+    z.strictObject({ kind: z.literal("lease-grant"), lease, ttlSeconds: integerBetween(1, 1_000_000) }),
     z.strictObject({ kind: z.literal("lease-keep-alive"), lease }),
     z.strictObject({ kind: z.literal("lease-revoke"), lease }),
     z.strictObject({
@@ -77,7 +77,7 @@ const decision = z.discriminatedUnion(
   "type",
   [
     z.strictObject({ type: z.literal("operation"), at: ms, client: z.string(), node, request }),
-    z.strictObject({ type: z.literal("crash"), at: ms, node, ...death }),
+    z.strictObject({ type: z.literal("crash"), at: ms, node, ...crashFields }),
     z.strictObject({ type: z.literal("wipe"), at: ms, node }),
     z.strictObject({ type: z.literal("pause"), at: ms, node, ms }),
     z.strictObject({ type: z.literal("partition"), at: ms, cut: z.array(link) }),
@@ -94,9 +94,9 @@ const decision = z.discriminatedUnion(
     z.strictObject({ type: z.literal("upgrade"), at: ms, node }),
     z.strictObject({ type: z.literal("message"), link, n: count, arrivesAfter: z.array(ms) }),
     z.strictObject({ type: z.literal("slow"), node, step, n: count, ms }),
-    z.strictObject({ type: z.literal("sync-error"), node, n: count, ...death }),
-    z.strictObject({ type: z.literal("misread"), node, n: count, ...death }),
-    z.strictObject({ type: z.literal("die"), node, boundary, n: count, ...death }),
+    z.strictObject({ type: z.literal("sync-error"), node, n: count, ...crashFields }),
+    z.strictObject({ type: z.literal("misread"), node, n: count, ...crashFields }),
+    z.strictObject({ type: z.literal("die"), node, boundary, n: count, ...crashFields }),
     z.strictObject({
       type: z.literal("outsiders"),
       nodes: z.array(z.strictObject({ node, state: z.enum(["down", "isolated", "deaf", "mute"]) })),
@@ -135,7 +135,7 @@ const ids = z
   .array(z.string().regex(/^[an]\d+$/, { error: 'must be a replica ID such as "n1", or a member ID such as "a1"' }))
   .min(1);
 
-const limit = whole(0, Number.MAX_SAFE_INTEGER).optional();
+const limit = integerBetween(0, Number.MAX_SAFE_INTEGER).optional();
 const limits = z.strictObject({
   pendingProposalsMax: limit,
   pendingBytesMax: limit,
@@ -153,7 +153,7 @@ const limits = z.strictObject({
   chunksInFlightMax: limit,
   // Accepted for scenarios from releases up to 0.2.0. Revocations are no longer rate limited.
   leaseRevokesPerSecond: limit,
-  leaseBatchSize: whole(1, 100_000).optional(),
+  leaseBatchSize: integerBetween(1, 100_000).optional(),
   orphanLeaseMs: limit,
   leaseCheckpointMs: limit,
   learnersMax: limit,
@@ -164,13 +164,13 @@ const limits = z.strictObject({
 const database = z.strictObject({
   limits: limits.optional(),
   ownLimits: z.record(z.string(), limits).optional(),
-  segmentBytes: whole(1024, 2 ** 30).optional(),
+  segmentBytes: integerBetween(1024, 2 ** 30).optional(),
   backgroundMs: ms.optional(),
   flushMs: ms.optional(),
-  watchers: whole(0, 100).optional(),
+  watchers: integerBetween(0, 100).optional(),
   installMs: ms.optional(),
   requestTimeoutMs: ms.optional(),
-  version: whole(1, defaultDatabase.version).optional(),
+  version: integerBetween(1, defaultDatabase.version).optional(),
   checksCatchUp: z.boolean().optional(),
   knowsVersions: z.boolean().optional(),
 });
@@ -183,7 +183,7 @@ const settings = z.strictObject({
   clocks: z
     .record(z.string(), z.strictObject({ offsetMs: z.number(), speed: z.number().min(0.01).max(100) }))
     .optional(),
-  network: z.strictObject({ delayMs: ms.optional(), bytesPerMs: whole(1, 10_000).optional() }).optional(),
+  network: z.strictObject({ delayMs: ms.optional(), bytesPerMs: integerBetween(1, 10_000).optional() }).optional(),
   process: z
     .strictObject({
       gatherMs: ms.optional(),
@@ -192,13 +192,13 @@ const settings = z.strictObject({
       pipelineMax: count.optional(),
       stateSurvives: z.boolean().optional(),
       snapshotEvery: count.optional(),
-      keepEntries: whole(0, Number.MAX_SAFE_INTEGER).optional(),
+      keepEntries: integerBetween(0, Number.MAX_SAFE_INTEGER).optional(),
     })
     .optional(),
   database: database.optional(),
   clients: z
     .strictObject({
-      count: whole(1, 100).optional(),
+      count: integerBetween(1, 100).optional(),
       attemptMs: ms.optional(),
       giveUpMs: ms.optional(),
       connections: z.boolean().optional(),

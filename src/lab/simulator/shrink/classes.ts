@@ -4,10 +4,10 @@ import { removeParts } from "./remove-parts.ts";
 import type { Search, ShrinkSteps } from "./search.ts";
 
 /** Selects a class of decisions. */
-type Selects = (decision: Decision) => boolean;
+type DecisionFilter = (decision: Decision) => boolean;
 
 /** Largest first: decisions that are removed with a class need no further attempts. */
-const CLASSES: readonly Selects[] = [
+const CLASSES: readonly DecisionFilter[] = [
   () => true,
   ({ type }) => type === "message" || type === "slow",
   ({ type }) => type !== "operation" && type !== "outsiders",
@@ -38,9 +38,12 @@ const CLASSES: readonly Selects[] = [
   ({ type }) => type === "outsiders",
 ];
 
-/** Removing more than MANY decisions, or more than this SHARE, is worth retries with other seeds. */
-const MANY = 30;
-const SHARE = 0.1;
+/**
+ * Removing more than LARGE_REMOVAL_COUNT decisions, or more than this LARGE_REMOVAL_SHARE, is worth retries with other
+ * seeds.
+ */
+const LARGE_REMOVAL_COUNT = 30;
+const LARGE_REMOVAL_SHARE = 0.1;
 
 /** Removes classes that the failure does not need, as long as that helps. */
 export function* removeClasses(search: Search): ShrinkSteps<void> {
@@ -62,7 +65,7 @@ export function* removeDecisions(search: Search): ShrinkSteps<void> {
 function* attemptRest(search: Search, rest: readonly Decision[]): ShrinkSteps<boolean> {
   const { decisions } = search.best;
   const removed = decisions.length - rest.length;
-  if (removed > MANY || removed > SHARE * decisions.length) {
+  if (removed > LARGE_REMOVAL_COUNT || removed > LARGE_REMOVAL_SHARE * decisions.length) {
     return yield* search.attemptWithOtherSeeds({ ...search.best, decisions: rest });
   }
   return yield* search.attemptDecisions(rest);

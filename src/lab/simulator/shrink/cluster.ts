@@ -23,9 +23,9 @@ export function* removeNodes(search: Search): ShrinkSteps<void> {
 
 /** Removes idle clients and renumbers the others, and then tries fewer clients. */
 export function* removeClients(search: Search): ShrinkSteps<void> {
-  yield* search.attempt(withClients(search.best, clientsAsking(search.best)));
-  for (const client of clientsAsking(search.best).toReversed()) {
-    const others = clientsAsking(search.best).filter((other) => other !== client);
+  yield* search.attempt(withClients(search.best, activeClients(search.best)));
+  for (const client of activeClients(search.best).toReversed()) {
+    const others = activeClients(search.best).filter((other) => other !== client);
     const first = others[0];
     if (first !== undefined) yield* search.attempt(withClients(search.best, others, { rename: client, as: first }));
   }
@@ -41,8 +41,8 @@ export function* removeCuts(search: Search): ShrinkSteps<void> {
     };
     yield* removeParts(cut, (rest) => {
       const current = search.best.decisions[at];
-      const decisions = search.best.decisions.map((each, place) => {
-        return place === at && current?.type === "partition" ? { ...current, cut: rest } : each;
+      const decisions = search.best.decisions.map((each, index) => {
+        return index === at && current?.type === "partition" ? { ...current, cut: rest } : each;
       });
       return search.attemptDecisions(decisions);
     });
@@ -54,53 +54,55 @@ function withVoters(scenario: Scenario, voters: readonly string[]): Scenario {
 }
 
 /** The scenario without a replica, and without the decisions that concern only it. */
-function withoutNode(scenario: Scenario, gone: string): Scenario {
+function withoutNode(scenario: Scenario, removed: string): Scenario {
   const { settings, decisions } = scenario;
-  const isThere = (id: string) => id !== gone;
-  const clocks = Object.fromEntries(Object.entries(settings.clocks).filter(([id]) => isThere(id)));
+  const isKept = (id: string) => id !== removed;
+  const clocks = Object.fromEntries(Object.entries(settings.clocks).filter(([id]) => isKept(id)));
   return {
     ...scenario,
-    settings: { ...settings, nodes: settings.nodes.filter(isThere), voters: settings.voters.filter(isThere), clocks },
-    decisions: decisions.flatMap((decision) => withoutNodeIn(decision, gone, settings.nodes.find(isThere) ?? gone)),
+    settings: { ...settings, nodes: settings.nodes.filter(isKept), voters: settings.voters.filter(isKept), clocks },
+    decisions: decisions.flatMap((decision) =>
+      withoutNodeIn(decision, removed, settings.nodes.find(isKept) ?? removed),
+    ),
   };
 }
 
-function withoutNodeIn(decision: Decision, gone: string, other: string): readonly Decision[] {
-  const touches = (link: string) => link.split(">").includes(gone);
+function withoutNodeIn(decision: Decision, removed: string, other: string): readonly Decision[] {
+  const touches = (link: string) => link.split(">").includes(removed);
   switch (decision.type) {
     case "operation":
-      return [decision.node === gone ? { ...decision, node: other } : decision];
+      return [decision.node === removed ? { ...decision, node: other } : decision];
     case "partition":
       return [{ ...decision, cut: decision.cut.filter((link) => !touches(link)) }];
     case "message":
     case "clog":
       return touches(decision.link) ? [] : [decision];
     case "membership": {
-      const changes = decision.changes.filter(({ id }) => id !== gone);
-      return decision.node === gone || changes.length === 0 ? [] : [{ ...decision, changes }];
+      const changes = decision.changes.filter(({ id }) => id !== removed);
+      return decision.node === removed || changes.length === 0 ? [] : [{ ...decision, changes }];
     }
     case "transfer":
-      return decision.node === gone || decision.target === gone ? [] : [decision];
+      return decision.node === removed || decision.target === removed ? [] : [decision];
     case "request": {
       const named = "id" in decision.request ? decision.request.id : undefined;
-      return decision.node === gone || named === gone ? [] : [decision];
+      return decision.node === removed || named === removed ? [] : [decision];
     }
     case "watch":
-      return [decision.node === gone ? { ...decision, node: other } : decision];
+      return [decision.node === removed ? { ...decision, node: other } : decision];
     case "outsiders": {
-      const nodes = decision.nodes.filter(({ node }) => node !== gone);
+      const nodes = decision.nodes.filter(({ node }) => node !== removed);
       return nodes.length === 0 ? [] : [{ ...decision, nodes }];
     }
     default:
-      return decision.node === gone ? [] : [decision];
+      return decision.node === removed ? [] : [decision];
   }
 }
 
 /** The clients that have operations, in order of their numbers. */
-function clientsAsking({ decisions }: Scenario): readonly string[] {
-  const asking = decisions.flatMap((decision) => (decision.type === "operation" ? [decision.client] : []));
+function activeClients({ decisions }: Scenario): readonly string[] {
+  const names = decisions.flatMap((decision) => (decision.type === "operation" ? [decision.client] : []));
   const numberOf = (client: string) => Number(client.slice(1));
-  return [...new Set(asking)].sort((one, other) => numberOf(one) - numberOf(other));
+  return [...new Set(names)].sort((one, other) => numberOf(one) - numberOf(other));
 }
 
 /** Returns the scenario with only these clients, renumbered as c1, c2, ... */
@@ -111,8 +113,8 @@ function withClients(
 ): Scenario {
   const { settings, decisions } = scenario;
   const nameOf = (name: string) => {
-    const place = clients.indexOf(name === rename && as !== undefined ? as : name);
-    return place < 0 ? undefined : `c${place + 1}`;
+    const index = clients.indexOf(name === rename && as !== undefined ? as : name);
+    return index < 0 ? undefined : `c${index + 1}`;
   };
   const renamed = decisions.flatMap((decision): readonly Decision[] => {
     if (decision.type === "operation") return [{ ...decision, client: nameOf(decision.client) ?? "c1" }];

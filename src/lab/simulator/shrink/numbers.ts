@@ -4,13 +4,13 @@ import type { Decision } from "../faults/decisions.ts";
 import type { Search, ShrinkSteps } from "./search.ts";
 
 /** Tries simpler forms of each decision, simplest first, until one of them still reproduces the failure. */
-export function* plainDecisions(search: Search): ShrinkSteps<void> {
+export function* simplifyDecisions(search: Search): ShrinkSteps<void> {
   yield* search.attemptDecisions(search.best.decisions.map(rounded));
   for (let at = 0; at < search.best.decisions.length; at++) {
     const decision = search.best.decisions[at];
     if (decision === undefined) continue;
-    for (const plainer of plainerForms(decision)) {
-      const decisions = search.best.decisions.map((each, place) => (place === at ? plainer : each));
+    for (const simpler of simplerForms(decision)) {
+      const decisions = search.best.decisions.map((each, index) => (index === at ? simpler : each));
       if (yield* search.attemptDecisions(decisions)) break;
     }
   }
@@ -31,32 +31,32 @@ function withNumbers(decision: Decision, change: (ms: number) => number): Decisi
 }
 
 /** Returns simpler variants of a decision, simplest first. The decision itself is not included. */
-function plainerForms(decision: Decision): readonly Decision[] {
-  if (decision.type === "message") return plainerMessages(decision);
+function simplerForms(decision: Decision): readonly Decision[] {
+  if (decision.type === "message") return simplerMessages(decision);
   const undamaged: Decision[] = [];
   if ("damage" in decision) {
     const { damage: _, ...rest } = decision;
     undamaged.push(rest);
   }
   if ("downMs" in decision) {
-    return [...undamaged, ...plainerNumbers(decision.downMs).map((downMs) => ({ ...decision, downMs }))];
+    return [...undamaged, ...simplerNumbers(decision.downMs).map((downMs) => ({ ...decision, downMs }))];
   }
-  if ("ms" in decision) return plainerNumbers(decision.ms).map((ms) => ({ ...decision, ms }));
-  if ("at" in decision) return plainerTimes(decision.at).map((at) => ({ ...decision, at }));
+  if ("ms" in decision) return simplerNumbers(decision.ms).map((ms) => ({ ...decision, ms }));
+  if ("at" in decision) return simplerTimes(decision.at).map((at) => ({ ...decision, at }));
   return undamaged;
 }
 
-function plainerMessages(decision: Extract<Decision, { type: "message" }>): readonly Decision[] {
+function simplerMessages(decision: Extract<Decision, { type: "message" }>): readonly Decision[] {
   const { arrivesAfter } = decision;
   if (arrivesAfter.length === 0) return [];
   const [first = 0] = arrivesAfter;
   const singles = arrivesAfter.length > 1 ? arrivesAfter.map((each) => [each]) : [];
-  const numbers = plainerNumbers(first).map((ms) => [ms, ...arrivesAfter.slice(1)]);
+  const numbers = simplerNumbers(first).map((ms) => [ms, ...arrivesAfter.slice(1)]);
   return [[], ...singles, ...numbers].map((arrivals) => ({ ...decision, arrivesAfter: arrivals }));
 }
 
 /** Returns the powers of ten below `value`, and then `value` rounded to one significant digit. */
-function plainerNumbers(value: number): readonly number[] {
+function simplerNumbers(value: number): readonly number[] {
   const magnitude = 10 ** Math.max(0, Math.floor(Math.log10(Math.max(1, value))));
   const candidates = [1, 10, 100, 1000, 10_000].filter((each) => each < value);
   const oneDigit = [Math.floor(value / magnitude), Math.ceil(value / magnitude)].map((digit) => digit * magnitude);
@@ -64,7 +64,7 @@ function plainerNumbers(value: number): readonly number[] {
 }
 
 /** The nearest round times. */
-function plainerTimes(at: number): readonly number[] {
+function simplerTimes(at: number): readonly number[] {
   const near = [1000, 100, 10].map((unit) => Math.round(at / unit) * unit);
   return [...new Set(near)].filter((each) => each !== at && each > 0);
 }

@@ -8,24 +8,24 @@ import type { Search, ShrinkSteps } from "./search.ts";
 const SECTIONS = ["raft", "network", "process", "clients"] as const;
 
 /** Tries to reset all settings at once, then each section, and then each setting. */
-export function* plainSettings(search: Search): ShrinkSteps<void> {
+export function* resetSettings(search: Search): ShrinkSteps<void> {
   const { raft, network, process, clocks } = defaultSettings;
   if (yield* attemptSettings(search, (settings) => ({ ...settings, raft, network, process, clocks }))) return;
   yield* attemptSettings(search, (settings) => ({ ...settings, clocks }));
   for (const section of SECTIONS) {
-    const whole = {
+    const defaults = {
       ...defaultSettings[section],
       ...(section === "clients" && { count: search.best.settings.clients.count }),
     };
-    if (yield* attemptSettings(search, (settings) => ({ ...settings, [section]: whole }))) continue;
-    for (const [name, value] of Object.entries(whole)) {
+    if (yield* attemptSettings(search, (settings) => ({ ...settings, [section]: defaults }))) continue;
+    for (const [name, value] of Object.entries(defaults)) {
       yield* attemptSettings(search, (settings) => ({
         ...settings,
         [section]: { ...settings[section], [name]: value },
       }));
     }
   }
-  yield* plainDatabase(search);
+  yield* resetDatabaseSettings(search);
   for (const id of Object.keys(search.best.settings.clocks)) {
     yield* attemptSettings(search, (settings) => {
       return {
@@ -36,7 +36,7 @@ export function* plainSettings(search: Search): ShrinkSteps<void> {
   }
 }
 
-function* plainDatabase(search: Search): ShrinkSteps<void> {
+function* resetDatabaseSettings(search: Search): ShrinkSteps<void> {
   const change = (field: Partial<DatabaseSettings>) =>
     attemptSettings(search, (settings) => ({
       ...settings,

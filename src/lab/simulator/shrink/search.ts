@@ -4,7 +4,7 @@ import { runScenario, type Scenario } from "../scenario.ts";
 import type { RuleViolation } from "../violation.ts";
 
 /** The criterion for the same failure: the same oracle and rule, or only the same oracle. */
-export type Sameness = "rule" | "oracle";
+export type FailureMatch = "rule" | "oracle";
 
 /** Yields after every replay, so that the caller can show progress or stop. */
 export type ShrinkSteps<Result> = Generator<void, Result, void>;
@@ -20,10 +20,10 @@ export class Search {
   violation: RuleViolation;
   replays = 0;
   readonly #expected: RuleViolation;
-  readonly #same: Sameness;
+  readonly #same: FailureMatch;
 
   /** `violation` is the known outcome of `start`. */
-  constructor(start: Scenario, violation: RuleViolation, same: Sameness) {
+  constructor(start: Scenario, violation: RuleViolation, same: FailureMatch) {
     this.best = start;
     this.violation = violation;
     this.#expected = violation;

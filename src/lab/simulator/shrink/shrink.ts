@@ -4,15 +4,15 @@ import { runScenario, type Scenario } from "../scenario.ts";
 import type { RuleViolation } from "../violation.ts";
 import { removeClasses, removeDecisions } from "./classes.ts";
 import { removeClients, removeCuts, removeNodes } from "./cluster.ts";
-import { usualDelay } from "./delays.ts";
-import { plainDecisions } from "./numbers.ts";
-import { plainSettings } from "./reset-settings.ts";
-import { type Sameness, Search, type ShrinkSteps } from "./search.ts";
+import { unifyDelays } from "./delays.ts";
+import { simplifyDecisions } from "./numbers.ts";
+import { resetSettings } from "./reset-settings.ts";
+import { type FailureMatch, Search, type ShrinkSteps } from "./search.ts";
 import { closeGaps, endSooner } from "./time.ts";
 
 export interface ShrinkOptions {
   /** The criterion for the same failure; by default the rule. */
-  readonly same?: Sameness;
+  readonly same?: FailureMatch;
   /** The maximum number of replays. */
   readonly replaysMax?: number;
 }
@@ -37,15 +37,15 @@ const STAGES: readonly (readonly [string, (search: Search) => ShrinkSteps<void>]
   ["a shorter run", endSooner],
   ["classes of decisions", removeClasses],
   ["a shorter run", endSooner],
-  ["message delays", usualDelay],
+  ["message delays", unifyDelays],
   ["a shorter run", endSooner],
   ["single decisions", removeDecisions],
   ["replicas", removeNodes],
   ["clients", removeClients],
   ["gaps in time", closeGaps],
-  ["settings", plainSettings],
+  ["settings", resetSettings],
   ["cut links", removeCuts],
-  ["round numbers", plainDecisions],
+  ["round numbers", simplifyDecisions],
 ];
 
 /** The stages repeat at most this often, since each may enable the others. */
@@ -55,7 +55,7 @@ const ROUNDS_MAX = 4;
  * Shrinks a scenario. It yields the best result so far after every replay, so that the caller can show progress or
  * stop. Returns undefined if the scenario breaks no rule.
  */
-export function* shrinking(
+export function* shrinkStepwise(
   start: Scenario,
   { same = "rule", replaysMax = Number.POSITIVE_INFINITY }: ShrinkOptions = {},
 ): Generator<ShrinkProgress, ShrinkResult | undefined, void> {
@@ -80,7 +80,7 @@ export function* shrinking(
 
 /** Shrinks a scenario in one go. Returns undefined when it breaks no rule. */
 export function shrink(start: Scenario, options: ShrinkOptions = {}): ShrinkResult | undefined {
-  const steps = shrinking(start, options);
+  const steps = shrinkStepwise(start, options);
   for (;;) {
     const { done, value } = steps.next();
     if (done === true) return value;

@@ -7,8 +7,8 @@ import { hashBytes, mix } from "../hash.ts";
 export class Journal {
   readonly #trace: ((event: TraceEvent) => void) | undefined;
   readonly #now: () => number;
-  #one = 0x811c9dc5;
-  #other = 0x2545f491;
+  #hashHigh = 0x811c9dc5;
+  #hashLow = 0x2545f491;
 
   constructor(trace: ((event: TraceEvent) => void) | undefined, now: () => number) {
     this.#trace = trace;
@@ -26,15 +26,15 @@ export class Journal {
   }
 
   /** Adds an event to the hash. The arguments are small integers that identify it. */
-  note(what: number, one: number, other: number, third: number): void {
+  note(code: number, one: number, other: number, third: number): void {
     const at = Math.round(this.#now() * 64);
-    this.#one = mix(mix(this.#one, at), what * 0x10001 + one);
-    this.#other = mix(mix(this.#other, other), third ^ at);
+    this.#hashHigh = mix(mix(this.#hashHigh, at), code * 0x10001 + one);
+    this.#hashLow = mix(mix(this.#hashLow, other), third ^ at);
   }
 
   /** Adds a text to the hash. */
-  noteText(text: string): void {
-    this.#one = hashBytes(this.#one, encodeAscii(text));
+  addTextToHash(text: string): void {
+    this.#hashHigh = hashBytes(this.#hashHigh, encodeAscii(text));
   }
 
   /** Emits a trace event. `make` is called only if a trace is recorded. */
@@ -50,6 +50,6 @@ export class Journal {
   /** The run's fingerprint, as 16 hexadecimal digits. */
   get hash(): string {
     const digits = (hash: number) => hash.toString(16).padStart(8, "0");
-    return `${digits(this.#one)}${digits(this.#other)}`;
+    return `${digits(this.#hashHigh)}${digits(this.#hashLow)}`;
   }
 }

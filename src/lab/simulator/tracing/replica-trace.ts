@@ -12,14 +12,14 @@ import type { System } from "../system.ts";
 type Commands = Pick<System, "commandText">;
 
 /** The events of a start. A restart includes the state recovered from disk. */
-export function started(
+export function startEvents(
   at: number,
   { id, running, durable, previous }: WatchedReplica,
   commands: Commands,
 ): TraceEvent[] {
   if (running === undefined) return [];
   const { node } = running;
-  const log = previous === undefined ? [] : logChangesAfterRecovery(previous.handed, durable.log, commands);
+  const log = previous === undefined ? [] : logChangesAfterRecovery(previous.readyLog, durable.log, commands);
   const state: TraceEvent = {
     type: "state",
     at,
@@ -29,17 +29,24 @@ export function started(
     votedFor: node.votedFor ?? null,
     commitIndex: node.commitIndex,
     lastApplied: node.lastApplied,
-    membership: membershipOf(node.membership),
+    membership: toTraceMembership(node.membership),
     ...(log.length > 0 && { log }),
     why: previous === undefined ? "starts for the first time" : "starts from its disk",
   };
   if (previous === undefined) return [state];
-  const found: TraceEvent = { type: "persist", at, replica: id, phase: "done", ...onDisk(durable), detail: "found" };
+  const found: TraceEvent = {
+    type: "persist",
+    at,
+    replica: id,
+    phase: "done",
+    ...diskFields(durable),
+    detail: "found",
+  };
   return [{ type: "restart", at, replica: id }, found, state];
 }
 
 /** The events of a crash, including the loss of a pending write. */
-export function crashed(
+export function crashEvents(
   at: number,
   { replica, why, damage }: { replica: WatchedReplica; why: string; damage: CrashDamage },
 ): TraceEvent[] {
@@ -47,15 +54,15 @@ export function crashed(
   const kill: TraceEvent = { type: "kill", at, replica: id, detail: why };
   if (why === "sync error") return [{ type: "persist", at, replica: id, phase: "failed", detail: why }, kill];
   if (damage.lost + damage.torn === 0) return [kill];
-  return [kill, { type: "persist", at, replica: id, phase: "lost", ...onDisk(durable) }];
+  return [kill, { type: "persist", at, replica: id, phase: "lost", ...diskFields(durable) }];
 }
 
 /** The events that an input caused: a timer that fired, and changes of state. */
-export function observed(
+export function inputEvents(
   at: number,
   { replica: { id: replica }, running, input }: { replica: WatchedReplica; running: ObservedNode; input: NodeInput },
 ): TraceEvent[] {
-  const { node, seen } = running;
+  const { node, lastState: seen } = running;
   const changes: Omit<StateEvent, "type" | "at" | "replica"> = {
     ...(node.role !== seen.role && { role: node.role }),
     ...(node.leader !== seen.leader && { leader: node.leader ?? null }),
@@ -63,7 +70,7 @@ export function observed(
     ...(node.votedFor !== seen.votedFor && { votedFor: node.votedFor ?? null }),
     ...(node.commitIndex !== seen.commitIndex && { commitIndex: node.commitIndex }),
     ...(node.lastApplied !== seen.lastApplied && { lastApplied: node.lastApplied }),
-    ...(node.membership !== seen.membership && { membership: membershipOf(node.membership) }),
+    ...(node.membership !== seen.membership && { membership: toTraceMembership(node.membership) }),
   };
   const events: TraceEvent[] = [];
   const timer = input.type === "tick" ? firedTimer(running) : undefined;
@@ -86,13 +93,13 @@ function stateChangeCause(input: NodeInput, timer: string | undefined): string |
  * The timer that a tick fired. A reset election timer means that it expired; a leader that steps down on a tick has
  * lost its quorum.
  */
-function firedTimer({ node, seen }: ObservedNode): string | undefined {
+function firedTimer({ node, lastState: seen }: ObservedNode): string | undefined {
   if (seen.role === "leader") return node.role === "leader" ? undefined : "check quorum";
   return node.electionElapsedTicks <= seen.electionElapsedTicks ? "election" : undefined;
 }
 
 /** The changes of the log that a Ready shows, and the write that it begins. */
-export function handedOut(
+export function readyEvents(
   at: number,
   { replica, running, ready }: { replica: WatchedReplica; running: ObservedNode; ready: Ready },
   commands: Commands,
@@ -112,14 +119,14 @@ export function handedOut(
     at,
     replica: replica.id,
     phase: "start",
-    ...vote(hardState),
-    ...(entries.length > 0 && { lastIndex: running.handed.lastIndex }),
+    ...hardStateFields(hardState),
+    ...(entries.length > 0 && { lastIndex: running.readyLog.lastIndex }),
     ...(snapshot && { snapshotIndex: snapshot.lastIncludedIndex }),
   };
   return log.length > 0 ? [state, persist] : [persist];
 }
 
-export function persisted(
+export function persistEvent(
   at: number,
   { replica, batches }: { replica: WatchedReplica; batches: readonly Batch[] },
 ): TraceEvent {
@@ -130,26 +137,26 @@ export function persisted(
     at,
     replica: replica.id,
     phase: "done",
-    ...vote(hardState),
+    ...hardStateFields(hardState),
     lastIndex: replica.durable.log.lastIndex,
     ...(snapshot && { snapshotIndex: snapshot.lastIncludedIndex }),
   };
 }
 
-function onDisk({ hardState, snapshot, log }: SyncedState): {
+function diskFields({ hardState, snapshot, log }: SyncedState): {
   term?: number;
   votedFor?: string | null;
   lastIndex: number;
   snapshotIndex?: number;
 } {
   return {
-    ...vote(hardState),
+    ...hardStateFields(hardState),
     lastIndex: log.lastIndex,
     ...(snapshot && { snapshotIndex: snapshot.lastIncludedIndex }),
   };
 }
 
-function vote(hardState: HardState | undefined): { term?: number; votedFor?: string | null } {
+function hardStateFields(hardState: HardState | undefined): { term?: number; votedFor?: string | null } {
   return hardState === undefined ? {} : { term: hardState.currentTerm, votedFor: hardState.votedFor ?? null };
 }
 
@@ -157,21 +164,24 @@ function vote(hardState: HardState | undefined): { term?: number; votedFor?: str
  * The changes from the traced log to the recovered one. A crash may have lost its tail, or a snapshot that was to
  * replace it.
  */
-function logChangesAfterRecovery(told: LogImage, found: LogImage, commands: Commands): LogChange[] {
-  const { baseIndex, lastIndex } = found;
+function logChangesAfterRecovery(traced: LogImage, recovered: LogImage, commands: Commands): LogChange[] {
+  const { baseIndex, lastIndex } = recovered;
   const changes: LogChange[] = [];
-  const compact: LogChange = { kind: "compact", to: baseIndex, term: found.termAt(baseIndex) ?? 0 };
-  let agreed = Math.min(told.lastIndex, lastIndex);
-  while (agreed > baseIndex && told.hashAt(agreed) !== found.hashAt(agreed)) agreed--;
-  if (told.baseIndex > baseIndex) {
-    agreed = baseIndex;
+  const compact: LogChange = { kind: "compact", to: baseIndex, term: recovered.termAt(baseIndex) ?? 0 };
+  let lastMatching = Math.min(traced.lastIndex, lastIndex);
+  while (lastMatching > baseIndex && traced.hashAt(lastMatching) !== recovered.hashAt(lastMatching)) lastMatching--;
+  if (traced.baseIndex > baseIndex) {
+    lastMatching = baseIndex;
     changes.push({ kind: "truncate", from: Math.max(1, baseIndex) });
-  } else if (told.lastIndex > agreed) {
-    changes.push({ kind: "truncate", from: agreed + 1 });
+  } else if (traced.lastIndex > lastMatching) {
+    changes.push({ kind: "truncate", from: lastMatching + 1 });
   }
   if (baseIndex > 0) changes.push(compact);
-  if (lastIndex > agreed)
-    changes.push({ kind: "append", entries: found.entriesAfter(agreed).map((entry) => traceEntryOf(entry, commands)) });
+  if (lastIndex > lastMatching)
+    changes.push({
+      kind: "append",
+      entries: recovered.entriesAfter(lastMatching).map((entry) => traceEntryOf(entry, commands)),
+    });
   return changes;
 }
 
@@ -182,7 +192,7 @@ export function traceEntryOf(entry: Entry, commands: Commands): TraceEntry {
   return { index, term, ...commands.commandText(entry.command) };
 }
 
-function membershipOf(membership: {
+function toTraceMembership(membership: {
   voters: readonly string[];
   votersOutgoing: readonly string[];
   learners: readonly string[];

@@ -5,11 +5,11 @@ import type { OperationOutcome } from "../clients/client.ts";
 import { type ClientRequest, type ClientResponse, operationIdOf } from "../clients/client-messages.ts";
 import type { EndpointNames } from "../faults/choices.ts";
 import type { Action, OperationRequest } from "../faults/decisions.ts";
-import type { Sent } from "../network/network.ts";
+import type { Envelope } from "../network/network.ts";
 import type { RunSettings } from "../settings.ts";
 
 /** A message on the simulated network. */
-export type Carried = PeerMessage | ClientRequest | ClientResponse;
+export type NetworkMessage = PeerMessage | ClientRequest | ClientResponse;
 
 /** Always the first event. */
 export function runEvent(run: { seed: string; settings: RunSettings; clients: readonly string[] }): TraceEvent {
@@ -29,9 +29,9 @@ export function runEvent(run: { seed: string; settings: RunSettings; clients: re
   };
 }
 
-export function sent(
+export function sendEvent(
   at: number,
-  { sent: { from, to, id }, message, names }: { sent: Sent; message: Carried; names: EndpointNames },
+  { sent: { from, to, id }, message, names }: { sent: Envelope; message: NetworkMessage; names: EndpointNames },
 ): TraceEvent {
   const [source, target] = [names[from] ?? "", names[to] ?? ""];
   const base = { type: "send", at, id, from: source, to: target, message: message.type } as const;
@@ -49,23 +49,23 @@ export function messageLabel(message: PeerMessage): Pick<SendEvent, "message" | 
   return { message: message.type, ...term, summary: summaryOf(message), ...(heartbeat && { heartbeat }) };
 }
 
-export function delivered(
+export function deliverEvent(
   at: number,
-  { sent: { from, to, id }, message, names }: { sent: Sent; message: Carried; names: EndpointNames },
+  { sent: { from, to, id }, message, names }: { sent: Envelope; message: NetworkMessage; names: EndpointNames },
 ): TraceEvent {
   return { type: "deliver", at, id, from: names[from] ?? "", to: names[to] ?? "", message: message.type };
 }
 
 export function dropped(
   at: number,
-  fate: { sent: Sent; message: Carried; names: EndpointNames; reason: "loss" | "partition" | "dead" },
+  drop: { sent: Envelope; message: NetworkMessage; names: EndpointNames; reason: "loss" | "partition" | "dead" },
 ): TraceEvent {
-  const { sent: way, message, names, reason } = fate;
-  const [from, to] = [names[way.from] ?? "", names[way.to] ?? ""];
-  return { type: "drop", at, id: way.id, from, to, message: message.type, reason };
+  const { sent: envelope, message, names, reason } = drop;
+  const [from, to] = [names[envelope.from] ?? "", names[envelope.to] ?? ""];
+  return { type: "drop", at, id: envelope.id, from, to, message: message.type, reason };
 }
 
-export function invoked(
+export function invokeEvent(
   at: number,
   { client, operation, request }: { client: string; operation: number; request: OperationRequest },
 ): TraceEvent {
@@ -77,7 +77,7 @@ export function invoked(
   return { ...base, name: kind, value: kind === "cas" ? [expected, value] : value };
 }
 
-export function returned(
+export function returnEvent(
   at: number,
   { client, operation, outcome }: { client: string; operation: number; outcome: OperationOutcome },
 ): TraceEvent {
@@ -97,9 +97,11 @@ export function partition(
   const isCut = (from: string, to: string) => cut.includes(`${from}>${to}`);
   const groupOf = (id: string) => nodes.filter((other) => other === id || !(isCut(id, other) && isCut(other, id)));
   const groups = [...new Map(nodes.map((id) => [groupOf(id).join(" "), groupOf(id)])).values()];
-  const parts = groups.reduce((sum, group) => sum + group.length, 0) === nodes.length;
-  const whole = groups.every((group) => group.every((from) => group.every((to) => from === to || !isCut(from, to))));
-  if (parts && whole) return { type: "partition", at, groups };
+  const areDisjoint = groups.reduce((sum, group) => sum + group.length, 0) === nodes.length;
+  const areConnected = groups.every((group) =>
+    group.every((from) => group.every((to) => from === to || !isCut(from, to))),
+  );
+  if (areDisjoint && areConnected) return { type: "partition", at, groups };
   const oneWay = cut.map((link) => ({ from: link.split(">")[0] ?? "", to: link.split(">")[1] ?? "" }));
   return { type: "partition", at, groups: [nodes], oneWay };
 }
@@ -111,7 +113,7 @@ export function annotation(at: number, action: Action): TraceEvent {
   return { type: "annotation", at, text: type, detail: JSON.stringify(rest), topic: "fault", ...replica };
 }
 
-function summaryOf(message: Carried): string {
+function summaryOf(message: NetworkMessage): string {
   switch (message.type) {
     case "ClientRequest":
       return `attempt ${message.attempt}`;

@@ -16,7 +16,7 @@ export class NodeReader {
   /** An anchor is added once its value is complete, so no value can contain itself. */
   readonly #anchors = new Map<string, { readonly node: YamlNode; readonly values: number }>();
   /** Counts an alias as all the values that it stands for. */
-  #values = 0;
+  #valueCount = 0;
 
   constructor(lineAt: (offset: number) => number) {
     this.#lineAt = lineAt;
@@ -49,10 +49,10 @@ export class NodeReader {
   #read(source: unknown, parentLine: number): YamlNode {
     const line = isNode(source) && source.range ? this.#lineAt(source.range[0]) : parentLine;
     if (isAlias(source)) return this.#resolve(source.source, line);
-    const valuesBefore = this.#values++;
+    const valuesBefore = this.#valueCount++;
     const node = this.#convert(source, line);
     if (isNode(source) && source.anchor)
-      this.#anchors.set(source.anchor, { node, values: this.#values - valuesBefore });
+      this.#anchors.set(source.anchor, { node, values: this.#valueCount - valuesBefore });
     return node;
   }
 
@@ -70,8 +70,8 @@ export class NodeReader {
     const anchor = this.#anchors.get(alias);
     if (anchor === undefined)
       throw new YamlError(line, `*${alias} must be a string in quotes, or refer to an earlier value marked &${alias}`);
-    this.#values += anchor.values;
-    if (this.#values > VALUES_MAX)
+    this.#valueCount += anchor.values;
+    if (this.#valueCount > VALUES_MAX)
       throw new YamlError(line, `aliases expand to more than ${VALUES_MAX} values, which is the limit`);
     return anchor.node;
   }

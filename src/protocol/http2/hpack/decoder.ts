@@ -42,7 +42,7 @@ export class HeaderDecoder {
    * decoded completely, because it may update the dynamic table. Throws HeaderBlockError.
    */
   decode(block: Uint8Array): readonly ReceivedField[] | undefined {
-    for (const known of this.recent) if (isSameBytes(known.block, block)) return known.fields;
+    for (const cached of this.recent) if (isSameBytes(cached.block, block)) return cached.fields;
     this.isTableChanged = false;
     const fields = this.fieldsOf(block);
     if (this.isTableChanged) this.recent = [];
@@ -68,7 +68,7 @@ export class HeaderDecoder {
   private representation(isFirst: boolean): ReceivedField | undefined {
     const first = this.bytes[this.at] ?? 0;
     if (first >= 0x80) return this.field(this.integer(7));
-    if (first >= 0x40) return this.remember(this.literal(6));
+    if (first >= 0x40) return this.addToTable(this.literal(6));
     if (first < 0x20) return this.literal(4);
     if (!isFirst) throw new HeaderBlockError("a dynamic table size update must precede all header fields");
     this.resize(this.integer(5));
@@ -87,7 +87,7 @@ export class HeaderDecoder {
     return field;
   }
 
-  private remember(field: ReceivedField): ReceivedField {
+  private addToTable(field: ReceivedField): ReceivedField {
     this.dynamic.unshift(field);
     this.dynamicBytes += sizeOf(field);
     this.evict();

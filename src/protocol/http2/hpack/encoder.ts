@@ -6,14 +6,14 @@ import { type HeaderField, STATIC_TABLE } from "./static-table.ts";
 export function encodeHeaders(fields: readonly HeaderField[]): Uint8Array {
   const bytes: number[] = [];
   for (const { name, value } of fields) {
-    const whole = STATIC_TABLE.findIndex((field) => field.name === name && field.value === value);
-    if (whole >= 0) {
-      writeInteger(bytes, { prefixBits: 7, pattern: 0x80, value: whole + 1 });
+    const exactIndex = STATIC_TABLE.findIndex((field) => field.name === name && field.value === value);
+    if (exactIndex >= 0) {
+      writeInteger(bytes, { prefixBits: 7, pattern: 0x80, value: exactIndex + 1 });
       continue;
     }
-    const named = STATIC_TABLE.findIndex((field) => field.name === name);
-    writeInteger(bytes, { prefixBits: 4, pattern: 0, value: named + 1 });
-    if (named < 0) writeText(bytes, name);
+    const nameIndex = STATIC_TABLE.findIndex((field) => field.name === name);
+    writeInteger(bytes, { prefixBits: 4, pattern: 0, value: nameIndex + 1 });
+    if (nameIndex < 0) writeText(bytes, name);
     writeText(bytes, value);
   }
   return Uint8Array.from(bytes);

@@ -1,5 +1,5 @@
 // Random reads from an engine or a view, which are compared with the model.
-import { finish, type Prng, type Steps } from "../../../../src/base/index.ts";
+import { type Prng, runAllSteps, type Steps } from "../../../../src/base/index.ts";
 import {
   type Bounds,
   type Engine,
@@ -115,7 +115,7 @@ export class CheckedView {
   /** Sometimes leaves the iterators unfinished, as a cancelled backup does. */
   checkAndClose(): void {
     this.checker.checkAllRows();
-    if (this.random.chance(0.7)) for (const scan of this.scans) finish(scan);
+    if (this.random.chance(0.7)) for (const scan of this.scans) runAllSteps(scan);
     this.view.close();
   }
 }

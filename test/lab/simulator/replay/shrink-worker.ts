@@ -30,7 +30,7 @@ export interface ShrinkWorkerResult {
 
 const { patches, seeds, system, limitMs } = workerData as ShrinkTask;
 patchModules(patches);
-const { scenarioOf, shrinking, simulateSeed } = await import("../../../../src/lab/simulator/index.ts");
+const { scenarioOf, shrinkStepwise: shrinking, simulateSeed } = await import("../../../../src/lab/simulator/index.ts");
 parentPort?.postMessage(hunt());
 
 function hunt(): ShrinkWorkerResult {

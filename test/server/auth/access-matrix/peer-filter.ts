@@ -1,7 +1,7 @@
 // A filter for the peer proxies that withholds Raft messages, to hold a member in a state that otherwise lasts
 // milliseconds.
 import { Transform } from "node:stream";
-import { frameOf, PeerFrameReader } from "../../../../src/db/adapters/peers/frames.ts";
+import { encodeFrame, PeerFrameReader } from "../../../../src/db/adapters/peers/frames.ts";
 import { PREAMBLE } from "../../../../src/db/adapters/peers/hello.ts";
 import { decodeMessage, encodeMessage } from "../../../../src/db/adapters/peers/message-codec.ts";
 import type { PeerMessage } from "../../../../src/db/replica/index.ts";
@@ -47,7 +47,7 @@ export function peerFilter(rule: Rule): Transform {
 
 function filtered(body: Uint8Array, rule: Rule): Buffer | undefined {
   const decoded = decodeMessage(body, { from: "sender", to: "receiver" });
-  if ("wrong" in decoded) return frameOf((writer) => writer.skip(body.length).set(body));
+  if ("wrong" in decoded) return encodeFrame((writer) => writer.skip(body.length).set(body));
   const message = rule(decoded.message);
-  return message && frameOf((writer) => encodeMessage(writer, message));
+  return message && encodeFrame((writer) => encodeMessage(writer, message));
 }

@@ -17,7 +17,7 @@ export interface ColumnsOptions {
 
 const TIME_WIDTH = 9;
 const NUMBER_WIDTH = 8;
-const FOLDED_WIDTH = 7;
+const HEARTBEATS_WIDTH = 7;
 const GAP = " │ ";
 /** Narrower columns are unreadable, so lines exceed the requested width instead. */
 const COLUMN_WIDTH_MIN = 10;
@@ -37,7 +37,7 @@ export class ColumnLayout {
   readonly #columnWidth: number;
   readonly #paint: Paint;
   readonly #numbered: boolean;
-  readonly #headWidth: number;
+  readonly #marginWidth: number;
   readonly #roles = new Map<string, EntryRole>();
   #lastTime = "";
 
@@ -45,9 +45,9 @@ export class ColumnLayout {
     this.#replicas = replicas;
     this.#paint = paint;
     this.#numbered = numbered;
-    this.#headWidth = numbered ? NUMBER_WIDTH + FOLDED_WIDTH + TIME_WIDTH : TIME_WIDTH;
-    const room = width - this.#headWidth - GAP.length * replicas.length;
-    this.#columnWidth = Math.max(COLUMN_WIDTH_MIN, Math.floor(room / Math.max(1, replicas.length)));
+    this.#marginWidth = numbered ? NUMBER_WIDTH + HEARTBEATS_WIDTH + TIME_WIDTH : TIME_WIDTH;
+    const availableWidth = width - this.#marginWidth - GAP.length * replicas.length;
+    this.#columnWidth = Math.max(COLUMN_WIDTH_MIN, Math.floor(availableWidth / Math.max(1, replicas.length)));
   }
 
   /** The heading line. */
@@ -55,46 +55,46 @@ export class ColumnLayout {
     const names = this.#replicas.map((replica) =>
       this.#paint("strong", escapeControls(replica).padEnd(this.#columnWidth)),
     );
-    const numbers = this.#numbered ? "event".padStart(NUMBER_WIDTH) + " ".repeat(FOLDED_WIDTH) : "";
+    const numbers = this.#numbered ? "event".padStart(NUMBER_WIDTH) + " ".repeat(HEARTBEATS_WIDTH) : "";
     return [numbers + "seconds".padStart(TIME_WIDTH), ...names].join(GAP).trimEnd();
   }
 
   /** The lines of one entry. */
   *draw(entry: ColumnEntry): Generator<string> {
-    const shownTime = this.#head(entry);
+    const margin = this.#formatMargin(entry);
     if (entry.banner !== undefined) {
       const style = entry.type === "violation" ? "bad" : "remark";
-      yield `${shownTime} ${this.#paint(style, `══ ${escapeControls(entry.banner)}`)}`;
+      yield `${margin} ${this.#paint(style, `══ ${escapeControls(entry.banner)}`)}`;
       return;
     }
     const columns = this.#replicas.map((replica) =>
-      this.#column(entry.cells.filter((cell) => cell.replica === replica)),
+      this.#formatColumn(entry.cells.filter((cell) => cell.replica === replica)),
     );
     const height = Math.max(...columns.map((lines) => lines.length), 1);
     for (let row = 0; row < height; row++) {
-      const head = row === 0 ? shownTime : " ".repeat(this.#headWidth);
+      const head = row === 0 ? margin : " ".repeat(this.#marginWidth);
       yield [head, ...columns.map((lines) => lines[row] ?? " ".repeat(this.#columnWidth))].join(GAP).trimEnd();
     }
   }
 
   /** The left margin: event number, omitted heartbeats, and the time unless it repeats the previous one. */
-  #head({ at, number, folded = 0, marked = false }: ColumnEntry): string {
+  #formatMargin({ at, number, folded = 0, marked = false }: ColumnEntry): string {
     const time = (at / 1000).toFixed(3).padStart(TIME_WIDTH);
     const shownTime = this.#paint("faint", time === this.#lastTime ? " ".repeat(TIME_WIDTH) : time);
     this.#lastTime = time;
     if (!this.#numbered) return shownTime;
     const shownNumber = `${marked ? ">" : ""}${number ?? ""}`.padStart(NUMBER_WIDTH);
-    const shownFolded = (folded === 0 ? "" : `♥${folded}`).padStart(FOLDED_WIDTH - 1);
+    const shownFolded = (folded === 0 ? "" : `♥${folded}`).padStart(HEARTBEATS_WIDTH - 1);
     return `${this.#paint(marked ? "strong" : "faint", shownNumber)}${this.#paint("faint", shownFolded)} ${shownTime}`;
   }
 
   /** The lines of one replica's cells, padded and painted. */
-  #column(cells: readonly EntryCell[]): readonly string[] {
+  #formatColumn(cells: readonly EntryCell[]): readonly string[] {
     return cells.flatMap((cell) => {
       if (cell.role !== undefined) this.#roles.set(cell.replica, cell.role);
       const style = cellStyle(cell, this.#roles.get(cell.replica));
       const text = cell.tone === "error" ? `! ${cell.text}` : cell.text;
-      return this.#fit(escapeControls(text)).map((line) => {
+      return this.#wrap(escapeControls(text)).map((line) => {
         const padded = line.padEnd(this.#columnWidth);
         return style === undefined ? padded : this.#paint(style, padded);
       });
@@ -102,7 +102,7 @@ export class ColumnLayout {
   }
 
   /** Wraps text to the column width, preferably at word boundaries. */
-  #fit(text: string): readonly string[] {
+  #wrap(text: string): readonly string[] {
     const width = this.#columnWidth;
     const lines: string[] = [];
     let rest = text.replaceAll("\t", " ").trimEnd();

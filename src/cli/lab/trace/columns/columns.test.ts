@@ -8,7 +8,7 @@ import { paintFor, wantsColors } from "../../../../platform/terminal/index.ts";
 import { drawColumns } from "./column-layout.ts";
 import { type ColumnEntry, entryOfLine } from "./entries.ts";
 import { entriesOf } from "./recorded-run.ts";
-import { type LogSelection, select } from "./selection.ts";
+import { filterEntries, type LogSelection } from "./selection.ts";
 
 const REPLICAS = ["0000", "0001", "0002"];
 
@@ -159,7 +159,7 @@ test("the column view filters by replica, type and time, and the replica filter 
     line(3000, undefined, "heal", { source: "run" }),
     line(4000, "0002", "kill SIGTERM", { source: "run" }),
   ].map(entryOfLine);
-  const types = (selection: LogSelection) => select(entries, selection).map(({ type }) => type);
+  const types = (selection: LogSelection) => filterEntries(entries, selection).map(({ type }) => type);
   assert.deepEqual(types({}), ["out", "err", "heal", "kill"]);
   assert.deepEqual(types({ replicas: ["0001"] }), ["err", "heal"]);
   assert.deepEqual(types({ types: ["kill", "out"] }), ["out", "kill"]);

@@ -1,5 +1,5 @@
 // The conversion of events to entries of the column view, for `keelson trace print` and `keelson course log`.
-import { lineOf, logEventOf } from "../../../../course/log/index.ts";
+import { logEventOf, toLogLine } from "../../../../course/log/index.ts";
 import {
   clockText,
   invokeText,
@@ -28,30 +28,30 @@ export class EventRows {
   }
 
   /** Counts an omitted heartbeat. It is queued like a row, so that the count appears on the row that follows it. */
-  fold({ at }: TraceEvent): readonly ColumnEntry[] {
-    return this.#numbered(this.#rows.add({ at, type: HEARTBEAT, cells: [] }));
+  omitHeartbeat({ at }: TraceEvent): readonly ColumnEntry[] {
+    return this.#annotate(this.#rows.add({ at, type: HEARTBEAT, cells: [] }));
   }
 
   /** Adds an event, and returns the finished rows. `begun` is the operation that a client-return ends. */
   add(
     event: TraceEvent,
-    { number, marked = false, begun }: EventContext & { readonly begun?: Begun | undefined } = {},
+    { number, marked = false, begun }: EventContext & { readonly begun?: Invocation | undefined } = {},
   ): readonly ColumnEntry[] {
-    if (event.type === "send") return this.#numbered(this.#rows.send(event, { number, marked }));
+    if (event.type === "send") return this.#annotate(this.#rows.send(event, { number, marked }));
     if (event.type === "deliver" || event.type === "drop") {
-      return this.#numbered(this.#rows.outcome(event, { number, marked }));
+      return this.#annotate(this.#rows.outcome(event, { number, marked }));
     }
     const entry = eventEntry(event, begun);
-    return this.#numbered(this.#rows.add({ ...entry, ...named(number, marked) }));
+    return this.#annotate(this.#rows.add({ ...entry, ...named(number, marked) }));
   }
 
   /** The last rows. */
   end(): readonly ColumnEntry[] {
-    return this.#numbered(this.#rows.end());
+    return this.#annotate(this.#rows.end());
   }
 
   /** Adds the roles and the number of omitted heartbeats to finished entries. */
-  #numbered(entries: readonly ColumnEntry[]): readonly ColumnEntry[] {
+  #annotate(entries: readonly ColumnEntry[]): readonly ColumnEntry[] {
     return entries.flatMap((entry) => {
       if (entry.type === HEARTBEAT && entry.cells.length === 0) {
         this.#heartbeats += 1;
@@ -69,11 +69,11 @@ export class EventRows {
 
 const HEARTBEAT = "heartbeat";
 
-type Begun = { readonly name: string; readonly key: string; readonly invokedAt: number };
+type Invocation = { readonly name: string; readonly key: string; readonly invokedAt: number };
 
 function eventEntry(
   event: Exclude<TraceEvent, { type: "send" | "deliver" | "drop" }>,
-  begun: Begun | undefined,
+  invocation: Invocation | undefined,
 ): ColumnEntry {
   const { at, type } = event;
   const cell = (replica: string, text: string, tone?: EntryCell["tone"]): ColumnEntry => ({
@@ -87,31 +87,37 @@ function eventEntry(
     case "timer":
       return cell(event.replica, timerText(event));
     case "persist":
-      return cell(event.replica, persistText(event), isBad(event.phase) ? "error" : undefined);
+      return cell(event.replica, persistText(event), isFailedPhase(event.phase) ? "error" : undefined);
     case "client-invoke":
       return cell(CLIENTS_COLUMN, invokeText(event));
     case "client-return":
-      return cell(CLIENTS_COLUMN, returnText(event, begun), event.outcome === "ok" ? undefined : "lost");
+      return cell(CLIENTS_COLUMN, returnText(event, invocation), event.outcome === "ok" ? undefined : "lost");
     case "clock":
       return cell(event.replica, clockText(event), "runner");
     case "annotation":
-      return remarkEntry(event);
+      return annotationEntry(event);
     case "replica-output": {
       const { replica, stream, text } = event;
       return entryOfLine({ at, replica, role: undefined, source: stream === "stderr" ? "err" : "out", text });
     }
     default: {
-      const told = logEventOf(event);
-      return told === undefined ? { at, type, banner: type, cells: [] } : entryOfLine(lineOf(told));
+      const logEvent = logEventOf(event);
+      return logEvent === undefined ? { at, type, banner: type, cells: [] } : entryOfLine(toLogLine(logEvent));
     }
   }
 }
 
-function isBad(phase: string): boolean {
+function isFailedPhase(phase: string): boolean {
   return phase === "failed" || phase === "lost";
 }
 
-function remarkEntry({ at, text, detail, topic, replica }: Extract<TraceEvent, { type: "annotation" }>): ColumnEntry {
+function annotationEntry({
+  at,
+  text,
+  detail,
+  topic,
+  replica,
+}: Extract<TraceEvent, { type: "annotation" }>): ColumnEntry {
   const words = [topic === undefined ? undefined : `${topic}:`, text, detail === undefined ? undefined : `(${detail})`];
   const remark = words.filter((word) => word !== undefined).join(" ");
   if (replica !== undefined) return { at, type: "remark", cells: [{ replica, text: remark, tone: "runner" }] };

@@ -23,7 +23,7 @@ interface Row {
   /** The outcome of the message to each receiver. */
   readonly outcomes: Map<string, DropReason | "arrived">;
   /** Finished entries that wait for this one, because they come after it. */
-  readonly behind: ColumnEntry[];
+  readonly queuedEntries: ColumnEntry[];
 }
 
 /** An event's number, and whether --around names it. */
@@ -34,27 +34,27 @@ export interface EventContext {
 
 /** Rows of messages, and other entries between them, in order of time. */
 export class MessageRows {
-  readonly #known: ReadonlySet<string>;
+  readonly #replicas: ReadonlySet<string>;
   readonly #rows: Row[] = [];
   /** Messages in flight, with their rows. */
   readonly #inFlight = new Map<number, { readonly send: SendEvent; readonly row: Row }>();
-  #marked: number | undefined;
+  #markedNumber: number | undefined;
 
   /** `replicas` lists the replicas that have a column. */
   constructor(replicas: readonly string[]) {
-    this.#known = new Set(replicas);
+    this.#replicas = new Set(replicas);
   }
 
   /** Adds a sent message, and returns the finished entries. */
   send(send: SendEvent, { number, marked = false }: EventContext = {}): readonly ColumnEntry[] {
     const finished = this.#finishBefore(send.at);
-    if (marked) this.#marked = number;
+    if (marked) this.#markedNumber = number;
     const last = this.#rows.at(-1);
-    if (last !== undefined && continues(last, send)) {
+    if (last !== undefined && isSameBroadcast(last, send)) {
       last.sends.push(send);
       this.#inFlight.set(send.id, { send, row: last });
     } else {
-      const row: Row = { at: send.at, number, sends: [send], outcomes: new Map(), behind: [] };
+      const row: Row = { at: send.at, number, sends: [send], outcomes: new Map(), queuedEntries: [] };
       this.#rows.push(row);
       this.#inFlight.set(send.id, { send, row });
     }
@@ -67,19 +67,19 @@ export class MessageRows {
     const { id, from, to, message } = event;
     const sent = this.#inFlight.get(id);
     this.#inFlight.delete(id);
-    const inTime = sent !== undefined && this.#rows.includes(sent.row) && event.at - sent.send.at <= SAME_ROW_MS;
-    if (inTime && !marked && !sent.row.outcomes.has(to)) {
+    const sharesRow = sent !== undefined && this.#rows.includes(sent.row) && event.at - sent.send.at <= SAME_ROW_MS;
+    if (sharesRow && !marked && !sent.row.outcomes.has(to)) {
       sent.row.outcomes.set(to, event.type === "deliver" ? "arrived" : event.reason);
       return finished;
     }
-    const cell = this.#known.has(to) ? lateCell(event, sent?.send) : undefined;
+    const cell = this.#replicas.has(to) ? lateCell(event, sent?.send) : undefined;
     const entry: ColumnEntry = {
       at: event.at,
       type: message,
       cells: cell === undefined ? [] : [cell],
       ...named(number, marked),
     };
-    if (cell === undefined && event.type === "drop" && this.#known.has(from)) {
+    if (cell === undefined && event.type === "drop" && this.#replicas.has(from)) {
       const lost: EntryCell = { replica: from, text: `✗ ${message} →${to} (${event.reason})`, tone: "lost" };
       return [...finished, ...this.add({ ...entry, cells: [lost] })];
     }
@@ -91,7 +91,7 @@ export class MessageRows {
     const finished = this.#finishBefore(entry.at);
     const last = this.#rows.at(-1);
     if (last === undefined) return [...finished, entry];
-    last.behind.push(entry);
+    last.queuedEntries.push(entry);
     return finished;
   }
 
@@ -105,7 +105,7 @@ export class MessageRows {
     const entries: ColumnEntry[] = [];
     while (this.#rows[0] !== undefined && now - this.#rows[0].at > 2 * SAME_ROW_MS) {
       const row = this.#rows.shift();
-      if (row !== undefined) entries.push(this.#entryOf(row), ...row.behind);
+      if (row !== undefined) entries.push(this.#entryOf(row), ...row.queuedEntries);
     }
     return entries;
   }
@@ -114,20 +114,23 @@ export class MessageRows {
     const { from = "", message = "", body, summary } = sends[0] ?? {};
     const note = messageNote(body, summary);
     const cells: EntryCell[] = [];
-    if (this.#known.has(from)) {
-      cells.push({ replica: from, text: `${message} →${receivers(sends, this.#known)}${note}` });
+    if (this.#replicas.has(from)) {
+      cells.push({ replica: from, text: `${message} →${formatReceivers(sends, this.#replicas)}${note}` });
     }
-    const sender = this.#known.has(from) ? "" : ` ${from}`;
+    const sender = this.#replicas.has(from) ? "" : ` ${from}`;
     for (const { to } of sends) {
       const outcome = outcomes.get(to);
-      if (!this.#known.has(to) || outcome === undefined) continue;
+      if (!this.#replicas.has(to) || outcome === undefined) continue;
       if (outcome === "arrived") {
-        cells.push({ replica: to, text: `← ${message}${sender}${this.#known.has(from) ? requestMark(body) : note}` });
+        cells.push({
+          replica: to,
+          text: `← ${message}${sender}${this.#replicas.has(from) ? requestIdSuffix(body) : note}`,
+        });
       } else {
         cells.push({ replica: to, text: `✗ ${message} (${outcome})`, tone: "lost" });
       }
     }
-    return { at, type: message, cells, ...named(number, number !== undefined && number === this.#marked) };
+    return { at, type: message, cells, ...named(number, number !== undefined && number === this.#markedNumber) };
   }
 }
 
@@ -137,7 +140,7 @@ export function named(number: number | undefined, marked: boolean): { number?: n
 }
 
 /** Whether a send belongs to the broadcast of the last row. */
-function continues({ sends, outcomes, behind }: Row, next: SendEvent): boolean {
+function isSameBroadcast({ sends, outcomes, queuedEntries: behind }: Row, next: SendEvent): boolean {
   const [first] = sends;
   return (
     first !== undefined &&
@@ -158,24 +161,24 @@ function lateCell(event: EndEvent, sent: SendEvent | undefined): EntryCell {
 
 /** The text after a message's type. */
 function messageNote(body: JsonValue | undefined, summary: string | undefined): string {
-  return `${requestMark(body)}${electionMark(body)}${summary === undefined ? "" : `: ${summary}`}`;
+  return `${requestIdSuffix(body)}${electionSuffix(body)}${summary === undefined ? "" : `: ${summary}`}`;
 }
 
 /**
  * Formats a message's term and result, such as " t5 refused". Uses only the body, because the type is already shown.
  */
-function electionMark(body: JsonValue | undefined): string {
+function electionSuffix(body: JsonValue | undefined): string {
   const { term, isYes } = classifyMessage({ message: "", body });
   return `${term === undefined ? "" : ` t${term}`}${isYes === false ? " refused" : ""}`;
 }
 
 /** The start of the MID in a client's request or in its response; empty for other messages. */
-function requestMark(body: JsonValue | undefined): string {
+function requestIdSuffix(body: JsonValue | undefined): string {
   if (typeof body !== "object" || body === null || !("MID" in body)) return "";
   return typeof body.MID === "string" ? ` #${body.MID.slice(0, 4)}` : "";
 }
 
-function receivers(sends: readonly SendEvent[], known: ReadonlySet<string>): string {
-  const others = known.size - 1;
+function formatReceivers(sends: readonly SendEvent[], replicas: ReadonlySet<string>): string {
+  const others = replicas.size - 1;
   return others > 1 && sends.length === others ? "all" : sends.map(({ to }) => to).join(" ");
 }

@@ -31,15 +31,15 @@ export interface RecordedRun {
  * which names the file and what is wrong with it.
  */
 export async function readRun(
-  place: string,
+  runPath: string,
   { traceFile }: { readonly traceFile?: string | undefined } = {},
 ): Promise<RecordedRun> {
-  const files = findRunFiles(place, traceFile);
+  const files = findRunFiles(runPath, traceFile);
   const lines = files.log === undefined ? undefined : readLog(files.log);
   const trace = files.trace === undefined ? [] : await readEvents(files.trace);
-  const named = trace.flatMap((event) => (event.type === "run" ? event.replicas : []));
-  const printed = (lines ?? []).flatMap(({ replica }) => replica ?? []);
-  return { replicas: [...new Set([...named, ...printed])].sort(), lines, trace };
+  const traceReplicas = trace.flatMap((event) => (event.type === "run" ? event.replicas : []));
+  const logReplicas = (lines ?? []).flatMap(({ replica }) => replica ?? []);
+  return { replicas: [...new Set([...traceReplicas, ...logReplicas])].sort(), lines, trace };
 }
 
 /**
@@ -57,8 +57,8 @@ export function entriesOf(
     state.apply(event);
     if (isMessage(event) || (lines === undefined && isLogged(event))) entries.push(...rows.add(event));
   }
-  const told = (lines ?? []).map(entryOfLine);
-  return [...entries, ...rows.end(), ...told].sort((left, right) => left.at - right.at);
+  const logEntries = (lines ?? []).map(entryOfLine);
+  return [...entries, ...rows.end(), ...logEntries].sort((left, right) => left.at - right.at);
 }
 
 function isMessage({ type }: TraceEvent): boolean {
@@ -71,21 +71,21 @@ function isLogged(event: TraceEvent): boolean {
 }
 
 function findRunFiles(
-  place: string,
-  traceElsewhere: string | undefined,
+  runPath: string,
+  traceFile: string | undefined,
 ): { readonly log?: string | undefined; readonly trace?: string | undefined } {
-  if (!existsSync(place)) throw new ConfigError(`${place}: no such file or directory`);
-  if (!statSync(place).isDirectory()) {
-    const isTrace = traceElsewhere === undefined && readRunFile(place).trimStart().startsWith("{");
-    return isTrace ? { trace: place } : { log: place, trace: traceElsewhere };
+  if (!existsSync(runPath)) throw new ConfigError(`${runPath}: no such file or directory`);
+  if (!statSync(runPath).isDirectory()) {
+    const isTrace = traceFile === undefined && readRunFile(runPath).trimStart().startsWith("{");
+    return isTrace ? { trace: runPath } : { log: runPath, trace: traceFile };
   }
   const [log, trace, gzippedTrace] = [LOG_FILE, TRACE_FILE, GZIPPED_TRACE_FILE].map((name) => {
-    const file = path.join(place, name);
+    const file = path.join(runPath, name);
     return existsSync(file) ? file : undefined;
   });
-  const files = { log, trace: traceElsewhere ?? trace ?? gzippedTrace };
+  const files = { log, trace: traceFile ?? trace ?? gzippedTrace };
   if (files.log !== undefined || files.trace !== undefined) return files;
-  throw new ConfigError(`${place}: holds neither ${LOG_FILE} nor ${TRACE_FILE}`);
+  throw new ConfigError(`${runPath}: holds neither ${LOG_FILE} nor ${TRACE_FILE}`);
 }
 
 function readLog(file: string): readonly LogLine[] {

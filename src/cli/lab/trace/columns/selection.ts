@@ -12,7 +12,7 @@ export interface LogSelection {
 }
 
 /** Filters the entries and their cells. Banners concern all replicas, so they pass any filter by replica. */
-export function select(entries: readonly ColumnEntry[], selection: LogSelection): readonly ColumnEntry[] {
+export function filterEntries(entries: readonly ColumnEntry[], selection: LogSelection): readonly ColumnEntry[] {
   const { replicas, types, fromSeconds = -Infinity, toSeconds = Infinity } = selection;
   return entries.flatMap((entry) => {
     const seconds = entry.at / 1000;

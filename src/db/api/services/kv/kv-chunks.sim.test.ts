@@ -7,7 +7,7 @@ import fc from "fast-check";
 import { encodeIds } from "../headers.ts";
 import "../../../../../test/support/seeded-properties.ts";
 import { header, keyValue, number } from "../../../../../test/db/api/arbitraries.ts";
-import { finish } from "../../../../base/index.ts";
+import { runAllSteps } from "../../../../base/index.ts";
 import {
   DeleteRangeResponseSchema,
   RangeResponseSchema,
@@ -97,16 +97,20 @@ function opMessage({ type, response }: ResponseOp): Of<typeof ResponseOpSchema> 
 test("chunked DeleteRange and Txn responses match the reference encoding in protobuf and JSON", () => {
   fc.assert(
     fc.property(header, number, records, (numbers, deleted, prevKvs) => {
-      assertEncodes(DeleteRangeResponseSchema, finish(encodeDeletion({ revision: 1, deleted, prevKvs }, numbers)), {
-        header: headerMessage(numbers),
-        deleted: BigInt(deleted),
-        prevKvs: prevKvs.map(keyValueMessage),
-      });
+      assertEncodes(
+        DeleteRangeResponseSchema,
+        runAllSteps(encodeDeletion({ revision: 1, deleted, prevKvs }, numbers)),
+        {
+          header: headerMessage(numbers),
+          deleted: BigInt(deleted),
+          prevKvs: prevKvs.map(keyValueMessage),
+        },
+      );
     }),
   );
   fc.assert(
     fc.property(header, txn, (numbers, result) => {
-      assertEncodes(TxnResponseSchema, finish(encodeTxn(result, numbers)), txnMessage(result, numbers));
+      assertEncodes(TxnResponseSchema, runAllSteps(encodeTxn(result, numbers)), txnMessage(result, numbers));
     }),
   );
 });
@@ -166,7 +170,7 @@ for (const options of [{}, { keysOnly: true }, { sortOrder: "descend", limit: 55
     for (const store of [written, new Store(engine)]) {
       const numbers = { ...IDS, idFields: encodeIds(IDS), revision: store.revision, raftTerm: 3 };
       engine.reads = 0;
-      const answer = finish(readRange(store, request, () => numbers));
+      const answer = runAllSteps(readRange(store, request, () => numbers));
       assert.ok(answer instanceof Encoded);
       assert.ok(engine.reads < count / 2, `${engine.reads} records were read for the length`);
       const whole = store.range(request);
@@ -189,7 +193,7 @@ test("a very large range is encoded lazily at one revision, despite deletions an
   const before = store.range(everything);
   assert.ok(!isRefused(before));
   const numbers = { ...IDS, idFields: encodeIds(IDS), revision: before.revision, raftTerm: 3 };
-  const answer = finish(readRange(store, everything, () => numbers));
+  const answer = runAllSteps(readRange(store, everything, () => numbers));
   assert.ok(answer instanceof Encoded);
   for (let at = 0; at < count; at++) store.apply({ type: "delete-range", request: { key: key(at) } });
   store.apply({ type: "compact", revision: store.revision });

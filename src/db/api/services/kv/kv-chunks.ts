@@ -17,9 +17,9 @@ import {
   type StoreTxnResult,
 } from "../../../mvcc/index.ts";
 import type { Member } from "../../member.ts";
-import { Encoded, WHOLE_BYTES_MAX } from "../../service.ts";
+import { Encoded, UNCHUNKED_BYTES_MAX } from "../../service.ts";
 import type { HeaderAt, HeaderNumbers } from "../headers.ts";
-import { accepted } from "../refusals.ts";
+import { unwrapResult } from "../refusals.ts";
 import {
   encodeDeleteRangeResponse,
   encodePutResponse,
@@ -47,61 +47,61 @@ export function* readRange(
   headerAt: HeaderAt,
   member?: Pick<Member, "compactionUrgency">,
 ): Steps<Encoded | Refused> {
-  const reading = store.openRange(request);
-  if (isRefused(reading)) return reading;
-  let isKept = false;
+  const cursor = store.openRange(request);
+  if (isRefused(cursor)) return cursor;
+  let keepsCursorOpen = false;
   try {
-    yield* reading.prepare(new StepBudget());
-    const header = headerAt(reading.revision);
+    yield* cursor.prepare(new StepBudget());
+    const header = headerAt(cursor.revision);
     const chunks: Uint8Array[] = [];
     let length = 0;
     do {
-      const part = nextOf(reading);
+      const part = readNextPart(cursor);
       if (isRefused(part)) return part;
       const chunk = encodeRangeResponse(part, length === 0 ? header : undefined);
       chunks.push(chunk);
       length += chunk.length;
       // One part per step: each record may cost a page fault.
-      if (!reading.isDone) yield;
-    } while (!reading.isDone && length <= WHOLE_BYTES_MAX);
-    if (length <= WHOLE_BYTES_MAX) return Encoded.whole(chunks);
-    while (!reading.isDone) {
-      const kvBytes = reading.nextLengths(CHUNK);
+      if (!cursor.isDone) yield;
+    } while (!cursor.isDone && length <= UNCHUNKED_BYTES_MAX);
+    if (length <= UNCHUNKED_BYTES_MAX) return Encoded.whole(chunks);
+    while (!cursor.isDone) {
+      const kvBytes = cursor.nextLengths(CHUNK);
       if (isRefused(kvBytes)) return kvBytes;
-      length += lengthOfRangeResponse(kvBytes, endOf(reading));
+      length += lengthOfRangeResponse(kvBytes, trailingFields(cursor));
       yield;
     }
-    isKept = true;
+    keepsCursorOpen = true;
     const bytesAtStart = store.sizeBytes;
-    return new Encoded(readAgain(reading, header), {
+    return new Encoded(readAgain(cursor, header), {
       length,
-      release: () => reading.release(),
+      release: () => cursor.release(),
       compactionWait() {
-        if (reading.at >= store.compactRevision) return "none";
+        if (cursor.at >= store.compactRevision) return "none";
         return member?.compactionUrgency(store.sizeBytes - bytesAtStart) ?? "background";
       },
     });
   } finally {
-    if (!isKept) reading.release();
+    if (!keepsCursorOpen) cursor.release();
   }
 }
 
 /** Rewinds the cursor and yields the encoded chunks of the response. */
-function* readAgain(reading: RangeCursor, header: HeaderNumbers): Generator<Uint8Array, void, undefined> {
-  reading.rewind();
-  yield encodeRangeResponse(accepted(nextOf(reading)), header);
-  while (!reading.isDone) yield encodeRangeResponse(accepted(nextOf(reading)));
+function* readAgain(cursor: RangeCursor, header: HeaderNumbers): Generator<Uint8Array, void, undefined> {
+  cursor.rewind();
+  yield encodeRangeResponse(unwrapResult(readNextPart(cursor)), header);
+  while (!cursor.isDone) yield encodeRangeResponse(unwrapResult(readNextPart(cursor)));
 }
 
 /** The next part of the response. */
-function nextOf(reading: RangeCursor): StoreRangeResult | Refused {
-  const kvs = reading.next(CHUNK);
+function readNextPart(cursor: RangeCursor): StoreRangeResult | Refused {
+  const kvs = cursor.next(CHUNK);
   if (isRefused(kvs)) return kvs;
-  return { revision: reading.revision, kvs, ...endOf(reading) };
+  return { revision: cursor.revision, kvs, ...trailingFields(cursor) };
 }
 
 /** Only the last part has `more` and `count`. */
-function endOf({ isDone, more, count }: RangeCursor): Pick<StoreRangeResult, "more" | "count"> {
+function trailingFields({ isDone, more, count }: RangeCursor): Pick<StoreRangeResult, "more" | "count"> {
   return isDone ? { more, count } : { more: false, count: 0 };
 }
 
@@ -112,7 +112,7 @@ export function* encodeDeletion(result: StoreDeleteResult, header: HeaderNumbers
 
 /** Encodes an etcdserverpb.TxnResponse. */
 export function* encodeTxn(result: StoreTxnResult, header: HeaderNumbers): Steps<Encoded> {
-  return Encoded.whole(joined(yield* txnChunks(result, header, new StepBudget())));
+  return Encoded.whole(joinSmallChunks(yield* txnChunks(result, header, new StepBudget())));
 }
 
 function* rangeChunks(
@@ -121,7 +121,7 @@ function* rangeChunks(
   budget: StepBudget,
 ): Steps<readonly Uint8Array[]> {
   const chunks: Uint8Array[] = [];
-  for (const { kvs, isLast } of cut(result.kvs)) {
+  for (const { kvs, isLast } of splitIntoParts(result.kvs)) {
     const { revision, more, count } = isLast ? result : { revision: 0, more: false, count: 0 };
     chunks.push(encodeRangeResponse({ revision, kvs, more, count }, chunks.length === 0 ? header : undefined));
     if (budget.spend(costOf(kvs))) yield;
@@ -135,7 +135,7 @@ function* deletionChunks(
   budget: StepBudget,
 ): Steps<readonly Uint8Array[]> {
   const chunks: Uint8Array[] = [];
-  for (const { kvs: prevKvs } of cut(result.prevKvs)) {
+  for (const { kvs: prevKvs } of splitIntoParts(result.prevKvs)) {
     const isFirst = chunks.length === 0;
     const numbers = isFirst ? result : { revision: 0, deleted: 0 };
     chunks.push(encodeDeleteRangeResponse({ ...numbers, prevKvs }, isFirst ? header : undefined));
@@ -152,7 +152,7 @@ function* txnChunks(
   const chunks: Uint8Array[] = [encodeTxnFields(succeeded, header)];
   for (const op of responses) {
     const answer = op.type === "put" ? [encodePutResponse(op.response, headerOfOp(op))] : yield* opChunks(op, budget);
-    chunks.push(headOfOp(op.type, lengthOf(answer)));
+    chunks.push(encodeOpPrefix(op.type, lengthOf(answer)));
     for (const chunk of answer) chunks.push(chunk);
   }
   return chunks;
@@ -183,7 +183,7 @@ const OP_FIELDS = { range: 1, put: 2, "delete-range": 3, txn: 4 } as const;
  * The bytes before an operation's response in etcdserverpb.TxnResponse: tag and length of etcdserverpb.ResponseOp, and
  * of its field.
  */
-function headOfOp(type: ResponseOp["type"], length: number): Uint8Array {
+function encodeOpPrefix(type: ResponseOp["type"], length: number): Uint8Array {
   const inner = 1 + MessageWriter.varintLength(length);
   const writer = new MessageWriter(Buffer.allocUnsafe(1 + MessageWriter.varintLength(inner + length) + inner));
   writer.message(3, inner + length);
@@ -192,7 +192,7 @@ function headOfOp(type: ResponseOp["type"], length: number): Uint8Array {
 }
 
 /** Splits a list into parts, at least one. */
-function* cut(
+function* splitIntoParts(
   kvs: readonly StoredKeyValue[],
 ): Generator<{ readonly kvs: readonly StoredKeyValue[]; readonly isLast: boolean }> {
   let from = 0;
@@ -214,7 +214,7 @@ function lengthOf(chunks: readonly Uint8Array[]): number {
 }
 
 /** The same bytes, with small chunks joined. */
-function joined(chunks: readonly Uint8Array[]): readonly Uint8Array[] {
+function joinSmallChunks(chunks: readonly Uint8Array[]): readonly Uint8Array[] {
   const result: Uint8Array[] = [];
   let small: Uint8Array[] = [];
   for (const chunk of chunks) {

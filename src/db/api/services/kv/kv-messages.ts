@@ -63,11 +63,11 @@ const NO_GRANTS: GrantRules = { clusterVersion: 1, leaseTtlSecondsMin: 1 };
 export function putRequest(message: pb.PutRequest, rules = NO_GRANTS): PutRequest {
   const { key, value, lease, prevKv, ignoreValue, ignoreLease } = message;
   const request = { key, value, lease, prevKv, ignoreValue, ignoreLease };
-  const grant = grantOf(message, rules);
+  const grant = leaseGrantFields(message, rules);
   return grant === undefined ? request : Object.assign(request, grant);
 }
 
-function grantOf(
+function leaseGrantFields(
   { lease, prevKv, ttlSeconds, grantTtlSeconds, barrableTtlSeconds }: pb.PutRequest,
   { clusterVersion, leaseTtlSecondsMin }: GrantRules,
 ): Pick<PutRequest, "ttlSeconds" | "replacesLease" | "grantSeconds"> | undefined {
@@ -77,9 +77,11 @@ function grantOf(
     return { ttlSeconds: Math.max(Number(ttlSeconds), leaseTtlSecondsMin, 1) };
   }
   if (grantTtlSeconds !== undefined) return { grantSeconds: Math.max(Number(grantTtlSeconds), leaseTtlSecondsMin, 1) };
-  const asked = ttlSeconds ?? barrableTtlSeconds;
+  const requestedTtl = ttlSeconds ?? barrableTtlSeconds;
   // With `prevKv`, the caller learns the previous lease and may revoke it, so the put must replace that lease.
-  return asked === undefined ? undefined : { ttlSeconds: Math.max(Number(asked), 1), replacesLease: prevKv };
+  return requestedTtl === undefined
+    ? undefined
+    : { ttlSeconds: Math.max(Number(requestedTtl), 1), replacesLease: prevKv };
 }
 
 export function incrementRequest({ key, delta, lease, ttlSeconds }: pb.IncrementRequest): IncrementRequest {
@@ -121,20 +123,24 @@ function requestOp({ request }: pb.RequestOp, rules: GrantRules, depth: number):
 function comparison({ key, rangeEnd, result: number, target, targetUnion }: pb.Compare): Compare {
   const result = COMPARE_RESULTS[number];
   if (result === undefined) throw new RpcError("invalid-argument", "etcdserver: invalid compare result");
-  const of = { key, rangeEnd, result };
+  const commonFields = { key, rangeEnd, result };
   const operand = (name: typeof targetUnion.case): number =>
     targetUnion.case === name && typeof targetUnion.value === "bigint" ? Number(targetUnion.value) : 0;
   switch (target) {
     case 0:
-      return { ...of, target: "version", operand: operand("version") };
+      return { ...commonFields, target: "version", operand: operand("version") };
     case 1:
-      return { ...of, target: "create", operand: operand("createRevision") };
+      return { ...commonFields, target: "create", operand: operand("createRevision") };
     case 2:
-      return { ...of, target: "mod", operand: operand("modRevision") };
+      return { ...commonFields, target: "mod", operand: operand("modRevision") };
     case 3:
-      return { ...of, target: "value", operand: targetUnion.case === "value" ? targetUnion.value : new Uint8Array(0) };
+      return {
+        ...commonFields,
+        target: "value",
+        operand: targetUnion.case === "value" ? targetUnion.value : new Uint8Array(0),
+      };
     case 4:
-      return { ...of, target: "lease", operand: targetUnion.case === "lease" ? targetUnion.value : 0n };
+      return { ...commonFields, target: "lease", operand: targetUnion.case === "lease" ? targetUnion.value : 0n };
     default:
       throw new RpcError("invalid-argument", "etcdserver: invalid compare target");
   }
@@ -149,7 +155,7 @@ export function firstRefusal({ compare, success, failure }: pb.TxnRequest, opera
   if (operations > operationsMax) return refuse("too-many-operations");
   if (compare.some(({ key }) => key.length === 0)) return refuse("key-not-provided");
   for (const { request } of [...success, ...failure]) {
-    const refusal = refusalOfOperation(request, operationsMax - operations);
+    const refusal = checkOperation(request, operationsMax - operations);
     if (refusal !== undefined) return refusal;
   }
   return undefined;
@@ -160,7 +166,7 @@ function checkSort(message: pb.RangeRequest): undefined {
   rangeRequest(message);
 }
 
-function refusalOfOperation(request: pb.RequestOp["request"], operationsMax: number): Refused | undefined {
+function checkOperation(request: pb.RequestOp["request"], operationsMax: number): Refused | undefined {
   switch (request.case) {
     case "requestRange":
       return checkRange({ key: request.value.key }) ?? checkSort(request.value);

@@ -3,7 +3,7 @@
 import type { Steps } from "../../../../base/index.ts";
 import { RpcError } from "../../../../protocol/etcd/index.ts";
 import { Counters, KV } from "../../../../protocol/etcd/proto/index.ts";
-import { type Access, accessesOf, readOf } from "../../../auth/index.ts";
+import { type Access, accessesOf, readAccessOf } from "../../../auth/index.ts";
 import {
   checkDeleteRange,
   checkIncrement,
@@ -24,7 +24,7 @@ import { type BoundMethod, bind, type Call, Encoded, type Handlers } from "../..
 import { execute, tryExecute } from "../execute.ts";
 import { createHeaderAt, headerOf } from "../headers.ts";
 import { linearizeStore, readStore } from "../read-store.ts";
-import { accepted, throwIfRefused } from "../refusals.ts";
+import { throwIfRefused, unwrapResult } from "../refusals.ts";
 import { encodeDeletion, encodeTxn, readRange } from "./kv-chunks.ts";
 import { encodeIncrementResponse, encodePutResponse } from "./kv-encoding.ts";
 import {
@@ -60,9 +60,13 @@ export function kvService(
       const request = rangeRequest(message);
       if (!message.serializable) await linearizeStore(member);
       const read = (store: StoreReader) =>
-        permitted(readRange(store, request, headerAt, member), { member, call, accesses: readOf(request) });
+        withPermissionCheck(readRange(store, request, headerAt, member), {
+          member,
+          call,
+          accesses: readAccessOf(request),
+        });
       const answer = readStore(member, scheduler, read, call);
-      return accepted(answer instanceof Promise ? await answer : answer);
+      return unwrapResult(answer instanceof Promise ? await answer : answer);
     },
     rangeStream: (message, responses, call) => streamRange(member, scheduler, { message, responses, call }),
     put(message, call) {
@@ -76,7 +80,7 @@ export function kvService(
       throwIfRefused(checkDeleteRange(request));
       checkSize(call);
       const result = await execute(member, { type: "delete-range", request }, call);
-      return scheduler.timeSliced(encodeDeletion(result, headerAt(result.revision)), call);
+      return scheduler.runTimeSliced(encodeDeletion(result, headerAt(result.revision)), call);
     },
     async txn(message, call) {
       const request = parseTxnRequest(message, { operationsMax: txnOperationsMax, rules: grantRules() });
@@ -86,13 +90,13 @@ export function kvService(
       const result = await (isRead
         ? readTxn(member, scheduler, { request, serializable: isSerializable(message), call })
         : execute(member, { type: "txn", request }, call));
-      return scheduler.timeSliced(encodeTxn(result, headerAt(result.revision)), call);
+      return scheduler.runTimeSliced(encodeTxn(result, headerAt(result.revision)), call);
     },
     async compact({ revision, physical }, call) {
       const answer = await tryExecute(member, { type: "compact", revision: Number(revision) }, call);
       // etcd accepts a first compaction at 0, which removes nothing. The store must reject it, as older members do.
       if (revision === 0n && member.watchable.store.compactRevision < 0) return { header: headerOf(member) };
-      const result = accepted(answer);
+      const result = unwrapResult(answer);
       if (physical) await member.compacted();
       return { header: headerOf(member, result.revision) };
     },
@@ -133,8 +137,8 @@ async function readTxn(
 ): Promise<StoreTxnResult> {
   if (!serializable) await linearizeStore(member);
   const read = (store: StoreReader) =>
-    permitted(store.readTxn(request), { member, call, accesses: accessesOf({ type: "txn", request }) });
-  return accepted(await readStore(member, scheduler, read, call));
+    withPermissionCheck(store.readTxn(request), { member, call, accesses: accessesOf({ type: "txn", request }) });
+  return unwrapResult(await readStore(member, scheduler, read, call));
 }
 
 /**
@@ -142,7 +146,7 @@ async function readTxn(
  * the last one. Don't declare this within a handler. V8 creates a hidden class in the old space for each generator
  * function, which keeps the whole call alive and doubles the cost of a get.
  */
-function* permitted<Result>(
+function* withPermissionCheck<Result>(
   read: Steps<Result>,
   { member, call, accesses }: { readonly member: Member; readonly call: Call; readonly accesses: Iterable<Access> },
 ): Steps<Result> {

@@ -3,15 +3,15 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { RpcError } from "../../../../protocol/etcd/index.ts";
 import type * as pb from "../../../../protocol/etcd/proto/index.ts";
-import { readOf } from "../../../auth/index.ts";
+import { readAccessOf } from "../../../auth/index.ts";
 import { checkRange, StepBudget } from "../../../mvcc/index.ts";
 import { requirePermission } from "../../access/authorization.ts";
 import type { Member } from "../../member.ts";
 import type { Scheduler } from "../../scheduler.ts";
 import type { Call, Responses } from "../../service.ts";
 import { headerOf } from "../headers.ts";
-import { linearizeStore, settledStore } from "../read-store.ts";
-import { accepted, throwIfRefused } from "../refusals.ts";
+import { linearizeStore, waitForSettledStore } from "../read-store.ts";
+import { throwIfRefused, unwrapResult } from "../refusals.ts";
 import { keyValueMessage, rangeRequest } from "./kv-messages.ts";
 
 /** How much is read and encoded at once. */
@@ -34,33 +34,34 @@ export async function streamRange(
 ): Promise<void> {
   throwIfRefused(checkRange({ key: message.key }));
   const request = rangeRequest(message);
-  if (isReordered(message)) throw new RpcError("unimplemented", "sorting and filters are not supported in RangeStream");
+  if (hasSortOrFilter(message))
+    throw new RpcError("unimplemented", "sorting and filters are not supported in RangeStream");
   let cancelled = false;
   call.onCancel(() => {
     cancelled = true;
   });
   if (!message.serializable) await linearizeStore(member);
   // Wait for a snapshot install, as Range does. After the first chunk, the read can no longer be restarted.
-  if (member.watchable.store.phase === "replaced") await settledStore(member, scheduler);
-  requirePermission(member, call, readOf(request));
-  const reading = accepted(member.watchable.store.openRange(request));
+  if (member.watchable.store.phase === "replaced") await waitForSettledStore(member, scheduler);
+  requirePermission(member, call, readAccessOf(request));
+  const cursor = unwrapResult(member.watchable.store.openRange(request));
   try {
-    await scheduler.timeSliced(reading.prepare(new StepBudget()), call);
+    await scheduler.runTimeSliced(cursor.prepare(new StepBudget()), call);
   } finally {
-    reading.release(); // a slow client must not hold up compaction
+    cursor.release(); // a slow client must not hold up compaction
   }
-  const { count, more, revision } = reading;
+  const { count, more, revision } = cursor;
   do {
-    requirePermission(member, call, readOf(request));
-    const kvs = accepted(reading.next(CHUNK)).map(keyValueMessage);
-    const end = reading.isDone && { header: headerOf(member, revision), more, count: BigInt(count) };
-    responses.send({ rangeResponse: { kvs, ...end } });
+    requirePermission(member, call, readAccessOf(request));
+    const kvs = unwrapResult(cursor.next(CHUNK)).map(keyValueMessage);
+    const finalFields = cursor.isDone && { header: headerOf(member, revision), more, count: BigInt(count) };
+    responses.send({ rangeResponse: { kvs, ...finalFields } });
     await responses.drain();
     if (cancelled) return;
-  } while (!reading.isDone);
+  } while (!cursor.isDone);
 }
 
-function isReordered(message: pb.RangeRequest): boolean {
+function hasSortOrFilter(message: pb.RangeRequest): boolean {
   return (
     message.sortOrder === 2 ||
     message.sortTarget !== 0 ||

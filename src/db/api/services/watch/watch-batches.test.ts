@@ -3,7 +3,7 @@ import test from "node:test";
 import fc from "fast-check";
 import "../../../../../test/support/seeded-properties.ts";
 import type { WatcherEvent, WatchResponse } from "../../../mvcc/index.ts";
-import { batched } from "./watch-batches.ts";
+import { batchResponses } from "./watch-batches.ts";
 
 const event = fc.record({ key: fc.nat(3), bytes: fc.constantFrom(0, 1000, 100_000) }).map(
   ({ key, bytes }): WatcherEvent => ({
@@ -33,7 +33,7 @@ test("watch batching preserves each watcher's events, and their order relative t
         (one, at): WatchResponse =>
           "type" in one ? one : { ...one, type: "events", revision: at, storeRevision: at, fragment: false },
       );
-      const told = [...batched(given)];
+      const told = [...batchResponses(given)];
       joinedOnes += given.length - told.length;
       const seenBy = (all: readonly WatchResponse[], watchId: number): unknown[] =>
         all.flatMap((one): unknown[] =>
@@ -67,7 +67,7 @@ test("watch batching delivers shared events exactly once to each watcher", () =>
     const events: WatcherEvent[] = [{ type: "put", kv: { ...kv, modRevision: revision } }];
     return { type: "events", events, revision, storeRevision: revision, fragment: false } as const;
   });
-  const joined = [...batched(revisions.flatMap((shared) => [0, 1].map((watchId) => ({ ...shared, watchId }))))];
+  const joined = [...batchResponses(revisions.flatMap((shared) => [0, 1].map((watchId) => ({ ...shared, watchId }))))];
   assert.deepEqual(
     joined.map((response) => response.type === "events" && response.events.map(({ kv }) => kv.modRevision)),
     [

@@ -19,7 +19,7 @@ interface Batch {
  * Joins consecutive responses of the same watcher. A response without events stays behind everything that preceded it;
  * events of different watchers may be reordered.
  */
-export function batched(responses: readonly WatchResponse[]): Iterable<WatchResponse> {
+export function batchResponses(responses: readonly WatchResponse[]): Iterable<WatchResponse> {
   return isOneRevision(responses) ? responses : joinedByWatcher(responses);
 }
 
@@ -27,7 +27,9 @@ export function batched(responses: readonly WatchResponse[]): Iterable<WatchResp
  * Groups event responses into series of about `SERIES_BYTES`, which are sent together. Other responses, and those that
  * continue in pre-encoded chunks (`rest`), are returned individually.
  */
-export function inSeries(responses: Iterable<WatchResponse>): readonly (readonly EventsResponse[] | WatchResponse)[] {
+export function groupIntoSeries(
+  responses: Iterable<WatchResponse>,
+): readonly (readonly EventsResponse[] | WatchResponse)[] {
   const all: (readonly EventsResponse[] | WatchResponse)[] = [];
   let series: EventsResponse[] = [];
   let bytes = SERIES_BYTES; // start as full, so that the first response begins a new series
@@ -59,7 +61,7 @@ function* joinedByWatcher(responses: readonly WatchResponse[]): Generator<WatchR
   const batches = new Map<number, Batch>();
   for (const response of responses) {
     if (response.type !== "events") {
-      for (const batch of batches.values()) yield joined(batch);
+      for (const batch of batches.values()) yield batchToResponse(batch);
       batches.clear();
       yield response;
       continue;
@@ -74,10 +76,10 @@ function* joinedByWatcher(responses: readonly WatchResponse[]): Generator<WatchR
       batch.last = response;
       continue;
     }
-    if (batch !== undefined) yield joined(batch);
+    if (batch !== undefined) yield batchToResponse(batch);
     batches.set(watchId, { watchId, events: [...response.events], bytes, revisions: 1, last: response });
   }
-  for (const batch of batches.values()) yield joined(batch);
+  for (const batch of batches.values()) yield batchToResponse(batch);
 }
 
 /** Whether a batch can take more events. It cannot if it ends with `rest`, which is sent after all `events`. */
@@ -85,6 +87,6 @@ function fits({ bytes, revisions, last }: Batch, addedBytes: number): boolean {
   return bytes + addedBytes <= BATCH_BYTES && revisions < BATCH_REVISIONS && last.rest === undefined;
 }
 
-function joined({ events, revisions, last }: Batch): EventsResponse {
+function batchToResponse({ events, revisions, last }: Batch): EventsResponse {
   return revisions === 1 ? last : { ...last, events };
 }

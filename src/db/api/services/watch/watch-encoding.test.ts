@@ -5,7 +5,7 @@ import fc from "fast-check";
 import "../../../../../test/support/seeded-properties.ts";
 import { header, id, keyValue } from "../../../../../test/db/api/arbitraries.ts";
 import { WatchResponseSchema } from "../../../../protocol/etcd/proto/index.ts";
-import { prefixOf } from "../../../../protocol/http2/index.ts";
+import { messagePrefixOf } from "../../../../protocol/http2/index.ts";
 import type { WatcherEvent } from "../../../mvcc/index.ts";
 import { eventsMessage, WatchEncoder, watchIdOf } from "./watch-encoding.ts";
 
@@ -26,7 +26,7 @@ test("WatchEncoder produces the same bytes as the protobuf library", () => {
       );
       const expected = all.flatMap((message) => {
         const bytes = toBinary(WatchResponseSchema, create(WatchResponseSchema, eventsMessage(message)));
-        return [prefixOf(bytes), bytes];
+        return [messagePrefixOf(bytes), bytes];
       });
       assert.deepEqual(Uint8Array.from(new WatchEncoder().encodeEvents(all)), Uint8Array.from(Buffer.concat(expected)));
     }),

@@ -3,7 +3,7 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { MessageWriter, type Steps } from "../../../../base/index.ts";
 import { Event_EventType, type EventSchema, type WatchResponseSchema } from "../../../../protocol/etcd/proto/index.ts";
-import { PREFIX_BYTES, prefixOf, writePrefix } from "../../../../protocol/http2/index.ts";
+import { messagePrefixOf, PREFIX_BYTES, writePrefix } from "../../../../protocol/http2/index.ts";
 import {
   type EncodedEvents,
   lengthOfKeyValue,
@@ -37,7 +37,7 @@ export interface EventsMessage {
 }
 
 /** The bytes that watchers with the same events share: everything before and after the watcher's id. */
-interface Shared {
+interface SharedEncoding {
   readonly header: HeaderNumbers;
   readonly fragment: boolean;
   /** Begins with a placeholder for gRPC's prefix, which `encodeEvents` fills in for each message. */
@@ -53,20 +53,20 @@ export function watchIdOf(value: bigint): WatchId {
 
 /** One per member. Its caches are keyed by the store's events, and are collected with them. */
 export class WatchEncoder {
-  private readonly sharedByEvents = new WeakMap<readonly WatcherEvent[], Shared>();
+  private readonly sharedByEvents = new WeakMap<readonly WatcherEvent[], SharedEncoding>();
   private readonly encodedEvents = new WeakMap<WatcherEvent, Uint8Array>();
   private readonly chunksByEvents = new WeakMap<readonly WatcherEvent[], readonly EncodedEvents[]>();
 
   /** etcdserverpb.WatchResponse messages with events, each with gRPC's prefix. */
   encodeEvents(messages: readonly EventsMessage[]): Uint8Array {
-    const parts = messages.map(this.sharedOf, this);
+    const parts = messages.map(this.sharedEncodingOf, this);
     let length = 0;
     for (const { before, after } of parts) length += before.length + after.length;
     for (const { watchId } of messages) length += watchId.field.length;
     const bytes = Buffer.allocUnsafe(length);
     let end = 0;
     for (let at = 0; at < messages.length; at++) {
-      const { before, after } = parts[at] as Shared;
+      const { before, after } = parts[at] as SharedEncoding;
       const begin = end;
       bytes.set(before, begin);
       end += before.length;
@@ -80,14 +80,14 @@ export class WatchEncoder {
 
   /** The EventsEncoder of a stream: each chunk is a part of an etcdserverpb.WatchResponse. */
   encodeChunks(events: readonly WatcherEvent[]): readonly EncodedEvents[] {
-    const known = this.chunksByEvents.get(events);
-    if (known !== undefined) return known;
+    const cached = this.chunksByEvents.get(events);
+    if (cached !== undefined) return cached;
     const chunks: EncodedEvents[] = [];
     let [from, length] = [0, 0];
     for (const [at, event] of events.entries()) {
       length += nestedLength(lengthOfEvent(event));
       if (length < CHUNK_BYTES && at < events.length - 1) continue;
-      chunks.push(chunkOf(events.slice(from, at + 1), length));
+      chunks.push(encodeEventChunk(events.slice(from, at + 1), length));
       [from, length] = [at + 1, 0];
     }
     this.chunksByEvents.set(events, chunks);
@@ -110,16 +110,16 @@ export class WatchEncoder {
     }
   }
 
-  private sharedOf(message: EventsMessage): Shared {
+  private sharedEncodingOf(message: EventsMessage): SharedEncoding {
     const { header, fragment, events } = message;
-    const known = this.sharedByEvents.get(events);
-    if (known !== undefined && known.fragment === fragment && isSameHeader(known.header, header)) return known;
-    const shared = { header, fragment, before: encodedHeader(header), after: this.encodedRest(message) };
+    const cached = this.sharedByEvents.get(events);
+    if (cached !== undefined && cached.fragment === fragment && isSameHeader(cached.header, header)) return cached;
+    const shared = { header, fragment, before: encodedHeader(header), after: this.encodeFieldsAfterId(message) };
     this.sharedByEvents.set(events, shared);
     return shared;
   }
 
-  private encodedRest({ fragment, events }: EventsMessage): Uint8Array {
+  private encodeFieldsAfterId({ fragment, events }: EventsMessage): Uint8Array {
     const eventBytes = events.reduce((sum, event) => sum + nestedLength(this.encodedEvent(event).length), 0);
     const writer = new MessageWriter(Buffer.allocUnsafe((fragment ? 2 : 0) + eventBytes));
     if (fragment) writer.number(7, 1);
@@ -128,8 +128,8 @@ export class WatchEncoder {
   }
 
   private encodedEvent(event: WatcherEvent): Uint8Array {
-    const known = this.encodedEvents.get(event);
-    if (known !== undefined) return known;
+    const cached = this.encodedEvents.get(event);
+    if (cached !== undefined) return cached;
     const writer = new MessageWriter(Buffer.allocUnsafe(lengthOfEvent(event)));
     writeEvent(writer, event);
     const encoded = writer.finish();
@@ -146,13 +146,13 @@ function isSameHeader(a: HeaderNumbers, b: HeaderNumbers): boolean {
 function encodedHeader(header: HeaderNumbers): Uint8Array {
   const length = lengthOfHeader(header);
   const writer = new MessageWriter(Buffer.allocUnsafe(PREFIX_BYTES + nestedLength(length)));
-  writer.fields(prefixOf({ length: 0 }));
+  writer.fields(messagePrefixOf({ length: 0 }));
   writer.message(1, length);
   writeHeader(writer, header);
   return writer.finish();
 }
 
-function chunkOf(events: readonly WatcherEvent[], length: number): EncodedEvents {
+function encodeEventChunk(events: readonly WatcherEvent[], length: number): EncodedEvents {
   const writer = new MessageWriter(Buffer.allocUnsafe(length));
   for (const event of events) {
     writer.message(EVENTS_FIELD, lengthOfEvent(event));

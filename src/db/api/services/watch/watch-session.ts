@@ -7,7 +7,7 @@ import {
   WatchCreateRequest_FilterType,
   type WatchResponseSchema,
 } from "../../../../protocol/etcd/proto/index.ts";
-import { type AuthRefusal, readOf } from "../../../auth/index.ts";
+import { type AuthRefusal, readAccessOf } from "../../../auth/index.ts";
 import {
   ALL_WATCHERS,
   type EventsResponse,
@@ -23,7 +23,7 @@ import type { Member } from "../../member.ts";
 import { type ApiContext, OVERHEAD_BYTES } from "../../options.ts";
 import { type Call, PreparedSeries, type Responses } from "../../service.ts";
 import { type HeaderAt, headerOf } from "../headers.ts";
-import { batched, inSeries } from "./watch-batches.ts";
+import { batchResponses, groupIntoSeries } from "./watch-batches.ts";
 import { type EventsMessage, eventsMessage, type WatchEncoder, type WatchId, watchIdOf } from "./watch-encoding.ts";
 
 type Message = MessageInitShape<typeof WatchResponseSchema>;
@@ -39,13 +39,13 @@ const CREATE_REFUSALS = {
   "empty-range": "mvcc: watcher range is empty",
 } as const;
 
-interface Watched {
+interface WatcherState {
   /** The client's id of the watcher; the store has its own. */
   readonly id: WatchId;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
   /** The keys that its client must be allowed to read. */
-  readonly watches: Pick<WatchCreateRequest, "key" | "rangeEnd">;
+  readonly keyRange: Pick<WatchCreateRequest, "key" | "rangeEnd">;
   /** Nothing was sent since the last progress interval. */
   isIdle: boolean;
 }
@@ -65,7 +65,7 @@ export class WatchSession {
   private readonly member: Member;
   private readonly options: WatchSessionOptions;
   private readonly stream: WatchStream;
-  private readonly byStoreId = new Map<number, Watched>();
+  private readonly byStoreId = new Map<number, WatcherState>();
   private readonly storeIds = new Map<bigint, number>();
   private nextId = 0n;
   private flushing = false;
@@ -84,7 +84,7 @@ export class WatchSession {
   }
 
   /** Ends the session when the call is cancelled, and then resolves. */
-  endWith(call: Call): Promise<void> {
+  closeOnCancel(call: Call): Promise<void> {
     return new Promise((resolve) => {
       call.onCancel(() => {
         this.closed = true;
@@ -98,7 +98,7 @@ export class WatchSession {
 
   create(request: WatchCreateRequest): void {
     if (this.closed) return;
-    const refusal = this.refusalOf(request); // later permission changes are handled by cancelUnauthorizedWatchers
+    const refusal = this.checkReadPermission(request); // later permission changes are handled by cancelUnauthorizedWatchers
     if (refusal !== undefined) return this.refuse(watchRefusalText(refusal));
     const { watchId, startRevision, filters, prevKv, key, rangeEnd } = request;
     const watcher = this.stream.watch({
@@ -112,13 +112,13 @@ export class WatchSession {
     // As in etcd, an empty range is reported before a duplicate id.
     const created = "refused" in watcher || !this.isTaken(watchId) ? watcher : this.refuseDuplicate(watcher.watchId);
     if ("refused" in created) return this.refuse(CREATE_REFUSALS[created.refused as keyof typeof CREATE_REFUSALS]);
-    const id = watchId !== 0n ? watchId : this.freeId();
+    const id = watchId !== 0n ? watchId : this.allocateWatchId();
     const { fragment, progressNotify } = request;
     this.byStoreId.set(created.watchId, {
       id: watchIdOf(id),
       fragment,
       progressNotify,
-      watches: { key, rangeEnd },
+      keyRange: { key, rangeEnd },
       isIdle: true,
     });
     this.storeIds.set(id, created.watchId);
@@ -150,8 +150,8 @@ export class WatchSession {
   /** Cancels the watchers whose keys the client may no longer read. */
   private cancelUnauthorizedWatchers(): void {
     const { responses } = this.options;
-    for (const [storeId, { id, watches }] of this.byStoreId) {
-      const refusal = this.refusalOf(watches);
+    for (const [storeId, { id, keyRange: watches }] of this.byStoreId) {
+      const refusal = this.checkReadPermission(watches);
       if (refusal === undefined) continue;
       this.stream.cancel(storeId);
       this.byStoreId.delete(storeId);
@@ -160,9 +160,9 @@ export class WatchSession {
     }
   }
 
-  private refusalOf(watches: Watched["watches"]): AuthRefusal | undefined {
+  private checkReadPermission(keyRange: WatcherState["keyRange"]): AuthRefusal | undefined {
     const { auth } = this.member;
-    return auth.refusalOf(currentPrincipal(this.options.call, auth), readOf(watches));
+    return auth.refusalOf(currentPrincipal(this.options.call, auth), readAccessOf(keyRange));
   }
 
   private isTaken(watchId: bigint): boolean {
@@ -174,7 +174,7 @@ export class WatchSession {
     return { refused: "duplicate-watch-id" };
   }
 
-  private freeId(): bigint {
+  private allocateWatchId(): bigint {
     while (this.storeIds.has(this.nextId)) this.nextId++;
     return this.nextId++;
   }
@@ -186,10 +186,10 @@ export class WatchSession {
   }
 
   private notifyProgress(): void {
-    for (const [storeId, watched] of this.byStoreId) {
-      if (!watched.progressNotify) continue;
-      if (watched.isIdle) this.stream.progress(storeId);
-      watched.isIdle = true;
+    for (const [storeId, watcher] of this.byStoreId) {
+      if (!watcher.progressNotify) continue;
+      if (watcher.isIdle) this.stream.progress(storeId);
+      watcher.isIdle = true;
     }
   }
 
@@ -202,15 +202,15 @@ export class WatchSession {
     while (!this.closed && this.stream.hasResponses) {
       if (!responses.writable) await responses.drain();
       if (this.closed) break;
-      for (const next of inSeries(batched(this.stream.take()))) {
+      for (const next of groupIntoSeries(batchResponses(this.stream.take()))) {
         // The responses already taken wait here; the store's limit per stream bounds them.
         if (!responses.writable) await responses.drain();
         if (!("type" in next)) {
           if (next.some(({ events }) => events.length > EVENTS_AT_ONCE))
-            await host.scheduler.timeSliced(encoder.encodeAhead(next));
+            await host.scheduler.runTimeSliced(encoder.encodeAhead(next));
           this.sendEvents(next);
         } else if (next.type === "events") {
-          await host.scheduler.timeSliced(encoder.encodeAhead([next]));
+          await host.scheduler.runTimeSliced(encoder.encodeAhead([next]));
           this.sendLongRevision(next);
         } else this.sendNotice(next);
       }
@@ -220,19 +220,19 @@ export class WatchSession {
 
   private sendNotice(response: Exclude<WatchResponse, EventsResponse>): void {
     const { responses } = this.options;
-    const watched = this.byStoreId.get(response.watchId);
+    const watcher = this.byStoreId.get(response.watchId);
     if (response.type === "progress") {
       // A progress notification without an ID applies to all watchers, including unsynced ones, so drop the
       // notification of a cancelled watcher.
-      const watchId = response.watchId === ALL_WATCHERS ? NO_WATCHER : watched?.id.value;
+      const watchId = response.watchId === ALL_WATCHERS ? NO_WATCHER : watcher?.id.value;
       if (watchId !== undefined) responses.send({ header: headerOf(this.member, response.revision), watchId });
       return;
     }
-    if (watched === undefined) return; // cancelled while its response waited
+    if (watcher === undefined) return; // cancelled while its response waited
     // As in etcd, the id stays in use until the client cancels the watcher.
     this.byStoreId.delete(response.watchId);
     const compactRevision = BigInt(response.compactRevision);
-    responses.send({ header: headerOf(this.member, 0), watchId: watched.id.value, canceled: true, compactRevision });
+    responses.send({ header: headerOf(this.member, 0), watchId: watcher.id.value, canceled: true, compactRevision });
   }
 
   /**
@@ -240,14 +240,14 @@ export class WatchSession {
    * them.
    */
   private sendLongRevision(response: EventsResponse): void {
-    const watched = this.byStoreId.get(response.watchId);
-    if (watched === undefined) return; // cancelled while its response waited
-    watched.isIdle = false;
+    const watcher = this.byStoreId.get(response.watchId);
+    if (watcher === undefined) return; // cancelled while its response waited
+    watcher.isIdle = false;
     const header = this.options.headerAt(response.storeRevision);
-    const parts = watched.fragment ? fragmentResponse(response, this.fragmentBytesMax) : [response];
+    const parts = watcher.fragment ? fragmentResponse(response, this.fragmentBytesMax) : [response];
     for (const { fragment, events, rest = [] } of parts)
       this.options.responses.send(
-        this.options.encoder.encodeWithChunks({ header, watchId: watched.id, fragment, events }, rest),
+        this.options.encoder.encodeWithChunks({ header, watchId: watcher.id, fragment, events }, rest),
       );
   }
 
@@ -259,12 +259,12 @@ export class WatchSession {
     const messages: EventsMessage[] = [];
     let header = this.options.headerAt(0);
     for (const response of series) {
-      const watched = this.byStoreId.get(response.watchId);
-      if (watched === undefined) continue; // cancelled while its response waited
-      watched.isIdle = false;
+      const watcher = this.byStoreId.get(response.watchId);
+      if (watcher === undefined) continue; // cancelled while its response waited
+      watcher.isIdle = false;
       if (header.revision !== response.storeRevision) header = { ...header, revision: response.storeRevision };
-      const watchId = watched.id;
-      if (!watched.fragment) messages.push({ header, watchId, fragment: false, events: response.events });
+      const watchId = watcher.id;
+      if (!watcher.fragment) messages.push({ header, watchId, fragment: false, events: response.events });
       else {
         for (const { fragment, events } of fragmentResponse(response, this.fragmentBytesMax))
           messages.push({ header, watchId, fragment, events });
