@@ -2,12 +2,16 @@
 // a backup, restarts a follower and adds a member. Writes continue while the member joins. Exits with status 1 if this
 // checkout's cluster had an election, or sent the new member more than one snapshot.
 //
-//   node bench/full-store.ts [--keys 7000000] [--sides keelson,etcd] [--writes-per-second 1000]
+//   node bench/full-store.ts [--keys 7000000] [--sides keelson,etcd] [--restarts 3] [--writes-per-second 1000]
 //
-// A side is `keelson`, `etcd`, or the directory of an earlier release after its `npm run setup`. The default number of
-// keys fills 99 % of the default quota. Each row shows the members that do the work of a step: their mean CPU time, and
-// the maximum of the other figures. The memory leaves out mapped files. With fewer than 16,000 keys, a new member may
-// receive the log instead of the store.
+// A side is `keelson`, `etcd`, the version of the previous release, or the directory of another release after its
+// `npm run setup`. The sides take turns restarting, so all their clusters must fit in memory together. The default number
+// of keys fills 99 % of the default quota. With fewer than 16,000 keys, a new member may receive the log instead of the
+// store.
+//
+// Each row shows the members that do the work of a step: their mean CPU time, and the maximum of the other figures. The
+// memory leaves out mapped files. The restart row shows the round with the median time, and the elections of all rounds.
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:http2";
 import path from "node:path";
@@ -17,10 +21,12 @@ import { Client, op } from "../src/client/index.ts";
 import { Cluster, type ClusterOptions } from "../test/support/cluster/cluster.ts";
 import type { MemberProcess } from "../test/support/cluster/member-process.ts";
 import { eventually } from "../test/support/eventually.ts";
-import { wholeNumber } from "./command-line.ts";
+import { fail, wholeNumber } from "./command-line.ts";
 import { short } from "./peer/report.ts";
 import { encodeRange, keyOf } from "./peer/requests.ts";
+import { orderInRound } from "./peer/row.ts";
 import { anonymousBytes, cpuSeconds } from "./peer/usage.ts";
+import { buildPreviousRelease, PREVIOUS_RELEASE } from "./previous-release.ts";
 import { repeat, times } from "./repeat.ts";
 import { Turns } from "./turns.ts";
 
@@ -46,16 +52,34 @@ const ETCD_FLAGS = ["--quota-backend-bytes", "8000000000", "--snapshot-count", "
 /** The members that a step measures, by the name of their row. */
 type Rows = Readonly<Record<string, readonly MemberProcess[]>>;
 
+interface Side {
+  readonly name: string;
+  readonly options: ClusterOptions;
+  readonly cluster: Cluster;
+}
+
+interface StepResult {
+  readonly seconds: number;
+  readonly elections: number;
+  /** The name and the formatted values of each row. */
+  readonly readings: readonly (readonly string[])[];
+}
+
 const { values: flags } = parseArgs({
   options: {
     keys: { type: "string", default: "7000000" },
     sides: { type: "string", default: "keelson,etcd" },
+    restarts: { type: "string", default: "3" },
     "writes-per-second": { type: "string", default: "1000" },
   },
 });
 const keys = wholeNumber("keys", flags.keys);
 const writesPerSecond = wholeNumber("writes-per-second", flags["writes-per-second"]);
-const joinReports: string[] = [];
+const restarts = wholeNumber("restarts", flags.restarts);
+if (restarts % 2 === 0) fail(`--restarts ${restarts}: must be odd, so that one round has the median time`);
+// Build the release first, because Turns loads its probe into every Node.js process that starts later.
+const products = flags.sides.split(",").map((name) => ({ name, options: optionsOf(name) }));
+const notes: string[] = [];
 const turns = new Turns();
 
 console.log(`${keys} keys of 16 bytes, values of ${VALUE.length}\n`);
@@ -63,24 +87,54 @@ console.log(
   "| product | step | seconds | CPU per key, µs | longest event loop iteration, ms of CPU | memory before, MiB | peak memory, MiB | elections |",
 );
 console.log("|---|---|---:|---:|---:|---:|---:|---:|");
-for (const side of flags.sides.split(",")) await run(side);
-console.log(`\n${joinReports.join("\n")}`);
+await run();
+console.log(`\n${notes.join("\n")}`);
 
-async function run(side: string): Promise<void> {
-  const options = optionsOf(side);
-  await using cluster = await Cluster.start({ ...options, size: 3 });
-  const step = (rows: Rows, work: () => Promise<unknown>) => measure({ side, cluster, rows }, work);
-  const leader = async () => cluster.member(await cluster.leader());
+async function run(): Promise<void> {
+  await using clusters = new AsyncDisposableStack();
+  const sides: Side[] = [];
+  for (const product of products) {
+    const side = { ...product, cluster: clusters.use(await Cluster.start({ ...product.options, size: 3 })) };
+    await loadAndRead(side);
+    sides.push(side);
+  }
+  await restartInTurns(sides);
+  for (const side of sides) {
+    await addMember(side);
+    // Otherwise the cluster's background work could slow down the next side.
+    await Promise.all(side.cluster.members.map((member) => member.kill()));
+  }
+}
 
-  await step({ load: cluster.members }, () => fill(cluster));
-  const reader = await leader();
-  await step({ "read all keys": [reader] }, () => download(reader, "KV/Range", encodeRange(2 ** 32)));
-  await step({ backup: [reader] }, () => download(reader, "Maintenance/Snapshot", new Uint8Array(5)));
+async function loadAndRead(side: Side): Promise<void> {
+  const { cluster } = side;
+  await step(side, { load: cluster.members }, () => fill(cluster));
+  const reader = cluster.member(await cluster.leader());
+  await step(side, { "read all keys": [reader] }, () => download(reader, "KV/Range", encodeRange(2 ** 32)));
+  await step(side, { backup: [reader] }, () => download(reader, "Maintenance/Snapshot", new Uint8Array(5)));
+}
 
+/** Alternates between the sides, so that a change in the machine's speed affects all sides alike. */
+async function restartInTurns(sides: readonly Side[]): Promise<void> {
+  const series = sides.map((side) => ({ side, rounds: [] as StepResult[] }));
+  for (let round = 0; round < restarts; round++)
+    for (const { side, rounds } of orderInRound(series, round)) rounds.push(await restartFollower(side.cluster));
+  for (const { side, rounds } of series) {
+    const median = rounds.toSorted((one, other) => one.seconds - other.seconds)[(restarts - 1) / 2];
+    assert.ok(median !== undefined);
+    report(side, { ...median, elections: rounds.reduce((sum, { elections }) => sum + elections, 0) });
+    notes.push(`${side.name}: seconds of each restart: ${rounds.map(({ seconds }) => short(seconds)).join(", ")}`);
+  }
+}
+
+async function restartFollower(cluster: Cluster): Promise<StepResult> {
   const follower = cluster.member(((await cluster.leader()) + 1) % 3);
   await follower.kill();
-  await step({ restart: [follower] }, () => start(follower));
+  return measure(cluster, { restart: [follower] }, () => start(follower));
+}
 
+async function addMember(side: Side): Promise<void> {
+  const { name, options, cluster } = side;
   await using client = new Client({ endpoints: cluster.clientUrls });
   const write = (number: number) => client.put(`load/${number % LOAD_KEYS}`, LOAD_VALUE);
   // Otherwise the new member of a small cluster would receive the log instead of a snapshot.
@@ -89,15 +143,15 @@ async function run(side: string): Promise<void> {
   const joiner = await cluster.createJoiner("m4");
   joiner.checkout = options.checkout;
   joiner.addFlags(...(options.flags ?? []));
-  const sender = await leader();
+  const sender = cluster.member(await cluster.leader());
   // The request is rejected until the restarted member has been connected for a few seconds.
   await eventually("the member is added", () => post(sender, "cluster/member/add", { peerURLs: [joiner.peerUrl] }));
   const load = await underLoad(write, () =>
-    step({ "add a member": [joiner], "add a member (leader)": [sender] }, () => start(joiner)),
+    step(side, { "add a member": [joiner], "add a member (leader)": [sender] }, () => start(joiner)),
   );
   const snapshots = await snapshotsReceived(joiner);
-  if (snapshots > 1 && side === "keelson") process.exitCode = 1;
-  joinReports.push(`${side}: the new member caught up under ${load}; snapshots: ${snapshots}`);
+  if (snapshots > 1 && name === "keelson") process.exitCode = 1;
+  notes.push(`${name}: the new member caught up under ${load}; snapshots: ${snapshots}`);
 }
 
 /** Calls `write` at the requested rate until `work` has finished. Returns a description of the achieved load. */
@@ -132,23 +186,28 @@ async function snapshotsReceived({ clientUrl }: MemberProcess): Promise<number> 
 
 function optionsOf(side: string): ClusterOptions {
   if (side === "etcd") return { product: "etcd", flags: ETCD_FLAGS };
+  if (side === PREVIOUS_RELEASE.version) return { product: "keelson", checkout: buildPreviousRelease() };
   return side === "keelson" ? { product: "keelson" } : { product: "keelson", checkout: path.resolve(side) };
 }
 
-async function measure(
-  { side, cluster, rows }: { readonly side: string; readonly cluster: Cluster; readonly rows: Rows },
-  work: () => Promise<unknown>,
-): Promise<void> {
+async function step(side: Side, rows: Rows, work: () => Promise<unknown>): Promise<void> {
+  report(side, await measure(side.cluster, rows, work));
+}
+
+async function measure(cluster: Cluster, rows: Rows, work: () => Promise<unknown>): Promise<StepResult> {
   const termBefore = await termOf(cluster);
   const meters = await Promise.all(Object.entries(rows).map(([name, members]) => startMeter(name, members)));
   const began = performance.now();
   await work();
-  const seconds = short((performance.now() - began) / 1000);
+  const seconds = (performance.now() - began) / 1000;
   const readings = await Promise.all(meters.map((stop) => stop()));
-  const elections = (await termOf(cluster)) - termBefore;
-  if (elections > 0 && side === "keelson") process.exitCode = 1;
+  return { seconds, readings, elections: (await termOf(cluster)) - termBefore };
+}
+
+function report(side: Side, { seconds, elections, readings }: StepResult): void {
+  if (elections > 0 && side.name === "keelson") process.exitCode = 1;
   for (const [name, ...figures] of readings)
-    console.log(`| ${[side, name, seconds, ...figures, elections].join(" | ")} |`);
+    console.log(`| ${[side.name, name, short(seconds), ...figures, elections].join(" | ")} |`);
 }
 
 /**

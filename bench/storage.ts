@@ -1,12 +1,14 @@
-// Compares the storage engine of this checkout with that of an earlier release, in alternating runs. It uses single
-// members, and more keys than the record cache holds, so that the engine has the largest possible effect. Needs Linux.
+// Compares this checkout with an earlier release, in alternating rounds. Most rows use a single member, and more keys
+// than the record cache holds, so that the storage engine has the largest possible effect. full-store.ts compares the
+// restart times. Needs Linux.
 //
-//   node bench/storage.ts --release DIR [--keys 200000] [--rounds 5] [--seconds 5] [--only WORD]
+//   node bench/storage.ts [--release DIR] [--keys 200000] [--rounds 5] [--seconds 5] [--only WORD] [--json FILE]
 //
-// DIR is a checkout of the release. Run `npm run setup` and `npm run build` in both checkouts first. If the release
-// uses lmdb, the last line reports the conversion of its store.
+// By default, the benchmark builds the previous release. DIR is a checkout of another release, after `npm run setup`
+// and `npm run build`. If the release uses lmdb, the last line reports the conversion of its store.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -16,7 +18,8 @@ import type { MemberProcess } from "../test/support/cluster/member-process.ts";
 import { hasOnlySqlite } from "../test/support/cluster/store-engine.ts";
 import { ROOT } from "../test/support/repository.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
-import { fail, positiveNumber, wholeNumber } from "./command-line.ts";
+import { positiveNumber, wholeNumber } from "./command-line.ts";
+import { buildLibrary } from "./peer/client-rows.ts";
 import { fill, IN_FLIGHT } from "./peer/fill.ts";
 import { type LoopRow, loopRow, measureRow, unary } from "./peer/loop-rows.ts";
 import { compare, markdownOf, short } from "./peer/report.ts";
@@ -24,6 +27,7 @@ import { encodeGet, encodeRange, keyOf, METHODS } from "./peer/requests.ts";
 import { measureInTurns, type Reading, type Row } from "./peer/row.ts";
 import { connectTo, type Loop } from "./peer/throughput.ts";
 import { anonymousBytes, residentBytes } from "./peer/usage.ts";
+import { buildPreviousRelease, PREVIOUS_RELEASE } from "./previous-release.ts";
 
 const MIB = 1024 * 1024;
 const OPEN_PROGRAM = `
@@ -41,14 +45,17 @@ const { values: flags } = parseArgs({
     keys: { type: "string", default: "200000" },
     rounds: { type: "string", default: "5" },
     seconds: { type: "string", default: "5" },
+    json: { type: "string" },
     only: { type: "string", default: "" },
   },
 });
-const release = path.resolve(flags.release ?? fail("--release DIR is required"));
 const keys = wholeNumber("keys", flags.keys);
 const rounds = wholeNumber("rounds", flags.rounds);
 const seconds = positiveNumber("seconds", flags.seconds);
+const release = path.resolve(flags.release ?? buildPreviousRelease());
+const peer = flags.release ?? `Keelson ${PREVIOUS_RELEASE.version}`;
 const cacheHome = temporaryDirectory();
+await buildLibrary();
 
 await using servers = new AsyncDisposableStack();
 const filledClusters = new Map<string, Cluster>();
@@ -62,17 +69,19 @@ const largeValue = new Uint8Array(100_000).fill(0x61);
 const ROWS: readonly Row<string>[] = [
   { name: "embedded open", warmUp: measureOpen, measure: measureOpen },
   { name: "idle member", measure: measureIdle },
+  writeRow({ ...loopRow("put, 1 client"), name: "put, 1 client, 3 members" }, { size: 3 }),
   writeRow(loopRow("put, 100 clients")),
   writeRow({ name: "put of 100 KB, 10 clients", clients: 10, prepare: prepareLargePuts }),
   readRow({ name: "uncached get, 100 clients", clients: 100, prepare: unary(METHODS.range, scatteredGets) }),
   readRow(loopRow("range of 10,000 keys, 1 client")),
   readRow({ name: "uncached range of 50,000 keys", clients: 1, prepare: unary(METHODS.range, [encodeRange(50_000)]) }),
-  { name: `restart with ${short(keys)} keys`, warmUp: filled, measure: measureRestart },
 ];
 
 const chosen = ROWS.filter(({ name }) => name.includes(flags.only));
 const figures = await measureInTurns(chosen, { keelson: ROOT, peer: release }, { rounds, onRow: () => undefined });
-console.log(markdownOf(figures.map(compare), "release"));
+const compared = figures.map(compare);
+console.log(markdownOf(compared, peer));
+if (flags.json !== undefined) writeFileSync(flags.json, JSON.stringify({ peer, figures: compared }));
 const released = filledClusters.get(release)?.member(0);
 if (released !== undefined && !hasOnlySqlite(released.dataDir)) console.log(await measureConversion(released));
 
@@ -88,13 +97,13 @@ async function filled(checkout: string): Promise<Cluster> {
   return cluster;
 }
 
-/** Each round has a new member, so that the faster side does not get a larger store. */
-function writeRow(row: LoopRow): Row<string> {
+/** Each round has a new cluster, so that the faster side does not get a larger store. */
+function writeRow(row: LoopRow, { size = 1 } = {}): Row<string> {
   return {
     name: row.name,
     async measure(checkout) {
-      await using cluster = await Cluster.start({ product: "keelson", checkout });
-      await measureRow(cluster, row, 2);
+      await using cluster = await Cluster.start({ product: "keelson", checkout, size });
+      await measureRow(cluster, row, Math.min(seconds, 2));
       return await measureThroughput(cluster, row);
     },
   };
@@ -137,18 +146,6 @@ async function measureIdle(checkout: string): Promise<Reading[]> {
   await using cluster = await Cluster.start({ product: "keelson", checkout });
   await delay(1000 * seconds);
   return [["memory", residentBytes(pidOf(cluster.member(0))) / MIB, "MiB"]];
-}
-
-async function measureRestart(checkout: string): Promise<Reading[]> {
-  const member = (await filled(checkout)).member(0);
-  await member.kill();
-  const beganMs = performance.now();
-  member.start();
-  await member.ready();
-  return [
-    ["time", (performance.now() - beganMs) / 1000, "s"],
-    ["memory", residentBytes(pidOf(member)) / MIB, "MiB"],
-  ];
 }
 
 /** Restarts the release's member with this checkout. The memory leaves out mapped files. */

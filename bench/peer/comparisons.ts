@@ -1,11 +1,9 @@
 // Defines the comparisons of `npm run bench`: the workloads for each peer product, and the servers that they need.
 
-import { execFileSync } from "node:child_process";
-import { unlinkSync } from "node:fs";
-import path from "node:path";
-import { checkOut, skipWithout as skipWithoutRelease } from "../../test/releases/releases.ts";
+import { skipWithout as skipWithoutRelease } from "../../test/releases/releases.ts";
 import { Cluster, type ClusterOptions } from "../../test/support/cluster/cluster.ts";
 import { etcdVersion, skipWithout } from "../../test/support/system-programs.ts";
+import { buildPreviousRelease, PREVIOUS_RELEASE } from "../previous-release.ts";
 import { applicationRows } from "./application-rows.ts";
 import { buildLibrary, measureClient, measureImport, type Target, targetOf } from "./client-rows.ts";
 import { DelayedLinks } from "./delayed-links.ts";
@@ -25,6 +23,13 @@ const ROUND_TRIPS_MS = [1, 20];
 /** A bulk load of more keys than this runs for only one round. */
 const REPEATED_KEYS_MAX = 100_000;
 const MEBIBYTE = 2 ** 20;
+/** The rows of --brief: the basic workloads, and every workload in which etcd has been ahead with TLS. */
+const BRIEF_ROWS = [
+  /^(put|linearizable get), (1 client|100 clients)/,
+  /between members: .*, 1 client$/,
+  /^watch, 10 watchers/,
+  /^idle cluster$/,
+];
 
 export interface Settings {
   readonly rounds: number;
@@ -34,6 +39,8 @@ export interface Settings {
   readonly keys: readonly number[];
   /** Runs only the rows whose name contains this string. */
   readonly only: string;
+  /** Measures only BRIEF_ROWS. All rows still warm up, so that the results are comparable with a full run. */
+  readonly brief: boolean;
   readonly secure: boolean;
   /** Receives the figures of each row when it is done. */
   readonly onRow: (figures: readonly Figure[]) => void;
@@ -50,7 +57,6 @@ export interface Comparison {
 type Server = Pick<ClusterOptions, "product" | "checkout">;
 
 const OWN: Server = { product: "keelson" };
-const RELEASE = "a7c46200";
 
 export const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
   [
@@ -67,20 +73,12 @@ export const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
   [
     "release",
     {
-      title: () => RELEASE,
-      missing: () => skipWithoutRelease(RELEASE),
-      run: (settings) => compareWithProduct(released(), settings),
+      title: () => `Keelson ${PREVIOUS_RELEASE.version}`,
+      missing: () => skipWithoutRelease(PREVIOUS_RELEASE.commit),
+      run: (settings) => compareWithProduct({ ...OWN, checkout: buildPreviousRelease() }, settings),
     },
   ],
 ] satisfies [string, Comparison][]);
-
-/** Checks out the release with its own dependencies and bundle, so that its startup time is representative. */
-function released(): Server {
-  const checkout = checkOut(RELEASE);
-  unlinkSync(path.join(checkout, "node_modules"));
-  execFileSync(process.execPath, ["scripts/setup.mjs"], { cwd: checkout });
-  return { product: "keelson", checkout };
-}
 
 async function compareWithProduct(peer: Server, settings: Settings): Promise<Figure[]> {
   const { secure } = settings;
@@ -136,12 +134,13 @@ function compareWithBaseline(settings: Settings): Promise<Figure[]> {
 async function measureChosen<Side>(
   rows: readonly Row<Side>[],
   start: (servers: AsyncDisposableStack) => Promise<Pair<Side>>,
-  { only, rounds, onRow }: Settings,
+  { only, brief, rounds, onRow }: Settings,
 ): Promise<Figure[]> {
   const chosen = rows.filter(({ name }) => name.includes(only));
-  if (chosen.length === 0) return [];
+  const isMeasured = ({ name }: Row<Side>): boolean => !brief || BRIEF_ROWS.some((pattern) => pattern.test(name));
+  if (!chosen.some(isMeasured)) return [];
   await using servers = new AsyncDisposableStack();
-  return await measureInTurns(chosen, await start(servers), { rounds, onRow });
+  return await measureInTurns(chosen, await start(servers), { rounds, onRow, isMeasured });
 }
 
 /** The failover row comes last, because a restarted member loses its JIT-compiled code. */

@@ -21,6 +21,7 @@ Compares three-member clusters of Keelson and a peer product, alternately, with 
   --seconds N       length of a round (5; quick: 2)
   --keys N,N,...    how many keys to load (10000,100000; quick: 20000; 0: none)
   --only WORD       only the rows whose name contains the word
+  --brief           only the basic put, get and watch rows, and idle memory
   --tls             use mutual TLS for clients and members
   --json FILE       write everything as JSON, again after each row
   --markdown        print the table as Markdown
@@ -37,6 +38,7 @@ const { values } = parseArgs({
     seconds: { type: "string" },
     keys: { type: "string" },
     only: { type: "string", default: "" },
+    brief: { type: "boolean", default: false },
     tls: { type: "boolean", default: false },
     json: { type: "string" },
     markdown: { type: "boolean", default: false },
@@ -44,7 +46,7 @@ const { values } = parseArgs({
   },
 });
 
-const { quick, only, tls: secure } = values;
+const { quick, only, brief, tls: secure } = values;
 const rounds = wholeNumber("rounds", values.rounds ?? (quick ? "2" : "5"));
 const seconds = positiveNumber("seconds", values.seconds ?? (quick ? "2" : "5"));
 const keys = (values.keys ?? (quick ? "20000" : "10000,100000"))
@@ -62,8 +64,8 @@ async function run(peer: string): Promise<void> {
   const comparison =
     COMPARISONS.get(peer) ?? fail(`--peer ${peer}: must be one of ${[...COMPARISONS.keys()].join(", ")}`);
   if (rounds === 0) fail("--rounds must be at least 1");
-  if ((peer === "nats" || peer === "floor") && (secure || values.keys !== undefined))
-    fail(`--peer ${peer} does not support --tls or --keys`);
+  if ((peer === "nats" || peer === "floor") && (secure || brief || values.keys !== undefined))
+    fail(`--peer ${peer} does not support --tls, --brief or --keys`);
   const missing = comparison.missing();
   if (missing !== false) fail(missing);
   const name = comparison.title();
@@ -75,7 +77,7 @@ async function run(peer: string): Promise<void> {
     console.log(values.markdown ? markdownOf(row, isFirst ? name : undefined) : tableOf(row, name));
     writeJson(name, compared);
   };
-  const figures = await comparison.run({ rounds, seconds, keys, only, secure, onRow });
+  const figures = await comparison.run({ rounds, seconds, keys, only, brief, secure, onRow });
   if (figures.length === 0) fail(`--only ${only}: no row's name contains this`);
 }
 

@@ -27,11 +27,18 @@ export interface Pair<Side> {
   readonly peer: Side;
 }
 
+interface TurnOptions<Side> {
+  readonly rounds: number;
+  readonly onRow: (figures: readonly Figure[]) => void;
+  /** Returns false for a row that serves only as a warm-up. */
+  readonly isMeasured?: (row: Row<Side>) => boolean;
+}
+
 /** Warms up all rows, and then measures each. The sides take turns going first. */
 export async function measureInTurns<Side>(
   rows: readonly Row<Side>[],
   sides: Pair<Side>,
-  { rounds, onRow }: { readonly rounds: number; readonly onRow: (figures: readonly Figure[]) => void },
+  { rounds, onRow, isMeasured = () => true }: TurnOptions<Side>,
 ): Promise<Figure[]> {
   for (const { name, warmUp } of rows) {
     if (warmUp === undefined) continue;
@@ -39,12 +46,18 @@ export async function measureInTurns<Side>(
     for (const side of [sides.keelson, sides.peer]) await warmUp(side);
   }
   const figures: Figure[] = [];
-  for (const row of rows) {
+  for (const row of rows.filter(isMeasured)) {
     const own = await measureFigures(row, sides, Math.min(rounds, row.roundsMax ?? rounds));
     onRow(own);
     figures.push(...own);
   }
   return figures;
+}
+
+/** Rotates the sides, so that each side goes first equally often. */
+export function orderInRound<Side>(sides: readonly Side[], round: number): Side[] {
+  const first = round % sides.length;
+  return [...sides.slice(first), ...sides.slice(0, first)];
 }
 
 async function measureFigures<Side>(
@@ -55,8 +68,8 @@ async function measureFigures<Side>(
   const readings: Pair<Reading[]> = { keelson: [], peer: [] };
   for (let round = 0; round < rounds; round++) {
     progress(`${name}: round ${round + 1} of ${rounds}`);
-    const order = round % 2 === 0 ? (["keelson", "peer"] as const) : (["peer", "keelson"] as const);
-    for (const side of order) readings[side].push(...(await measure(sides[side])));
+    for (const side of orderInRound(["keelson", "peer"] as const, round))
+      readings[side].push(...(await measure(sides[side])));
   }
   const units = new Map(readings.keelson.map(([figure, , unit]) => [figure, unit]));
   return [...units].map(([figure, unit]) => {

@@ -41,7 +41,7 @@ export function checkOut(clone: string, commit: string): Checkout {
 }
 
 /** Uses hard links where it can. Unlike a symbolic link, they outlast an `npm ci` in the clone. */
-function copyPackages(from: string, to: string): void {
+export function copyPackages(from: string, to: string): void {
   const names = readdirSync(from).filter((name) => !BUILT.test(name));
   mkdirSync(to);
   if (spawnSync("cp", ["-al", ...names, to], { cwd: from, stdio: "ignore" }).status === 0) return;
