@@ -40,7 +40,7 @@ export interface Block<Results> {
   /** The file that contains the block. Defaults to the page itself. */
   readonly file?: string;
   readonly needs: readonly (keyof Results & string)[];
-  /** Returns the block's paragraphs and tables. It may read only the results listed in `needs`. */
+  /** Returns the block's paragraphs and tables. Results that are not listed in `needs` may be missing. */
   readonly write: (results: Results) => readonly string[];
 }
 

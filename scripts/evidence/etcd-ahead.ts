@@ -1,6 +1,7 @@
 // The table "Where etcd is ahead", which is derived from every comparison with etcd.
 import { short } from "../../bench/peer/report.ts";
 import { markdownTable } from "./blocks.ts";
+import { largeStoreCells } from "./large-store.ts";
 import type { Compare, PerformanceResults } from "./performance-parts.ts";
 import { cellOf, numberIn, type Tabulated } from "./printed-table.ts";
 import { isEven, metricOf } from "./ratios.ts";
@@ -22,13 +23,6 @@ export function whereEtcdIsAhead(results: PerformanceResults): string[] {
   ];
   if (losses.length === 0) return ["etcd was not ahead in any comparison."];
   return [markdownTable(["workload", "metric", "Keelson", "etcd"], losses)];
-}
-
-/** Keelson's and etcd's value for one step of the large-store benchmark. */
-export function largeStoreCells(table: Tabulated, step: string, column: string): [keelson: string, etcd: string] {
-  const cell = (product: string): string =>
-    cellOf(table, table.rows.find((row) => row[0] === product && row[1] === step) ?? [], column);
-  return [cell("keelson"), cell("etcd")];
 }
 
 function benchmarkLosses({ figures }: Compare, suffix: string): Loss[] {

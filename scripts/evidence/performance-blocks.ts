@@ -1,12 +1,13 @@
-// The tables of docs/evidence/performance.md, and the README's figures.
+// The tables of docs/evidence/performance.md and performance-details.md, and the README's figures.
 import assert from "node:assert/strict";
 import { type Compared, short } from "../../bench/peer/report.ts";
 import { median } from "../../src/base/index.ts";
 import type { ConfigSummary } from "../../src/course/report/index.ts";
 import { type Block, grouped, markdownTable, type Page } from "./blocks.ts";
-import { AVAILABILITY_COSTS, largeStoreCells, whereEtcdIsAhead } from "./etcd-ahead.ts";
+import { AVAILABILITY_COSTS, whereEtcdIsAhead } from "./etcd-ahead.ts";
+import { largeStoreCells, largeStoreRatio, restartSeconds, SINGLE_RUN_MARGIN_PERCENT } from "./large-store.ts";
 import type { Compare, PerformanceResults } from "./performance-parts.ts";
-import { cellOf, formatNotes, formatTable, numberIn, type Tabulated } from "./printed-table.ts";
+import { cellOf, formatTable, numberIn, type Tabulated } from "./printed-table.ts";
 import { isEven, metricOf, ratioChart, ratioText } from "./ratios.ts";
 
 type TabulatedPart = {
@@ -36,13 +37,43 @@ const LARGE_STORE_ROWS = [
   { label: "restarting a member with", step: "restart", column: "seconds", unit: "s" },
   { label: "adding a member with", step: "add a member", column: "seconds", unit: "s" },
 ];
-/** The large store is measured once, so the summary names a winner only if the difference is at least this large. */
-const SINGLE_RUN_MARGIN_PERCENT = 10;
 const RATE_COLUMNS = ["workload", "Keelson, ops/s", "etcd, ops/s", "ratio", "p50, ms", "p99, ms"];
 const SUMMARY_PARTS = ["etcd", "large-store", "redlock"] as const;
 const AVAILABILITY_PARTS = ["availability", "availability-etcd"] as const;
 /** The rows whose throughput the chart shows. */
 const CHARTED = /^(application|1 ms between members):|^(put|linearizable get|txn|watch).* (1|100) (client|watchers)/;
+
+const DETAILS: readonly Block<PerformanceResults>[] = [
+  { name: "etcd", needs: ["etcd"], write: ({ etcd }) => [loads(etcd), ...describeFailures(etcd)] },
+  { name: "tls", needs: ["etcd-tls"], write: withTls },
+  { name: "delays", needs: ["etcd"], write: delays },
+  { name: "library", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^client library: /, "etcd3")] },
+  { name: "application", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^application: /)] },
+  { name: "startup", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^CLI |startup/)] },
+  { name: "small-store", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^idle | keys loaded$/)] },
+  { name: "large-store", needs: ["large-store"], write: largeStore },
+  { name: "failover", needs: ["etcd"], write: failover },
+  { name: "network", needs: ["network"], write: networkFaults },
+  { name: "availability", needs: AVAILABILITY_PARTS, write: availability },
+  { name: "release", needs: ["release"], write: ({ release }) => [sideBySide(release, /./)] },
+  { name: "baseline", needs: ["baseline"], write: ({ baseline }) => [sideBySide(baseline, /./)] },
+  { name: "nats", needs: ["nats"], write: ({ nats }) => [sideBySide(nats, /./)] },
+  {
+    name: "redlock",
+    needs: ["redlock"],
+    write: ({ redlock }) => [markdownTable(redlock.head.with(0, "metric"), redlock.rows)],
+  },
+  printed("embedded", ["open", "stop"]),
+  printed("calls"),
+  printed("sessions"),
+  printed("deletion"),
+  printed("expiry"),
+  printed("unrelated"),
+  printed("simulator", ["operations", "simulated seconds per second"]),
+  printed("testing", ["simulated seconds per seed", "seeds per second"]),
+  printed("checker", ["verdict", "operations", "steps", "median ms"]),
+  { name: "course", needs: ["course"], write: course },
+];
 
 export const PERFORMANCE_PAGE: Page<PerformanceResults> = {
   name: "performance",
@@ -52,47 +83,20 @@ export const PERFORMANCE_PAGE: Page<PerformanceResults> = {
       name: "etcd",
       file: "README.md",
       needs: SUMMARY_PARTS,
-      write: (results) => summary(results, "docs/evidence/performance.md"),
+      write: (results) => summary(results, "docs/evidence/"),
     },
     { name: "chart", file: "docs/evidence/performance/ratios.svg", needs: ["etcd"], write: chart },
-    { name: "etcd", needs: ["etcd"], write: ({ etcd }) => [loads(etcd), ...describeFailures(etcd)] },
-    { name: "tls", needs: ["etcd-tls"], write: withTls },
-    { name: "delays", needs: ["etcd"], write: delays },
-    { name: "library", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^client library: /, "etcd3")] },
-    { name: "application", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^application: /)] },
-    { name: "startup", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^CLI |startup/)] },
-    { name: "small-store", needs: ["etcd"], write: ({ etcd }) => [sideBySide(etcd, /^idle | keys loaded$/)] },
-    printedWithNotes("large-store", "The write load while the member was added:"),
-    { name: "failover", needs: ["etcd"], write: failover },
-    printedWithNotes("network", "The run reported these problems:"),
-    { name: "availability", needs: AVAILABILITY_PARTS, write: availability },
     {
       name: "behind",
       needs: ["etcd", "etcd-tls", "large-store", "network", ...AVAILABILITY_PARTS],
       write: whereEtcdIsAhead,
     },
-    { name: "baseline", needs: ["baseline"], write: ({ baseline }) => [sideBySide(baseline, /./)] },
-    { name: "nats", needs: ["nats"], write: ({ nats }) => [sideBySide(nats, /./)] },
-    {
-      name: "redlock",
-      needs: ["redlock"],
-      write: ({ redlock }) => [markdownTable(redlock.head.with(0, "metric"), redlock.rows)],
-    },
-    printed("embedded", ["open", "stop"]),
-    printed("calls"),
-    printed("sessions"),
-    printed("deletion"),
-    printed("expiry"),
-    printed("unrelated"),
-    printed("simulator", ["operations", "simulated seconds per second"]),
-    printed("testing", ["simulated seconds per seed", "seeds per second"]),
-    printed("checker", ["verdict", "operations", "steps", "median ms"]),
-    { name: "course", needs: ["course"], write: course },
+    ...DETAILS.map((block) => ({ ...block, file: "docs/evidence/performance-details.md" })),
   ],
 };
 
-/** `page` is the path of the performance page, relative to the file that shows the summary. */
-function summary({ etcd, "large-store": store, redlock }: PerformanceResults, page: string): string[] {
+/** `folder` is the path of the evidence pages, relative to the file that shows the summary. */
+function summary({ etcd, "large-store": store, redlock }: PerformanceResults, folder: string): string[] {
   const rows = chosen(etcd, SUMMARY_ROWS).map(([label, figure]) => {
     const unit = figure.unit === "/s" ? "ops/s" : figure.unit;
     const values = [figure.keelsonMedian, figure.peerMedian].map((value) => `${short(value)} ${unit}`);
@@ -101,18 +105,22 @@ function summary({ etcd, "large-store": store, redlock }: PerformanceResults, pa
   const keys = grouped(numberIn(store.command.split("--keys ")[1]));
   for (const { label, step, column, unit } of LARGE_STORE_ROWS) {
     const [own, peer] = largeStoreCells(store, step, column);
-    const ratio = numberIn(peer) / numberIn(own);
-    const isClose = Math.max(ratio, 1 / ratio) < 1 + SINGLE_RUN_MARGIN_PERCENT / 100;
-    rows.push([`${label} ${keys} keys`, `${own} ${unit}`, `${peer} ${unit}`, winner(isClose ? 1 : ratio)]);
+    rows.push([
+      `${label} ${keys} keys`,
+      `${own} ${unit}`,
+      `${peer} ${unit}`,
+      winner(largeStoreRatio(store, step, column)),
+    ]);
   }
+  const exception = restartSeconds(store, "keelson").length > 1 ? ", except for the restart," : "";
   const peers = [...new Set([etcd.peer, store.peer])].join(" and ");
   const [, locks, unsynced, synced] =
     redlock.rows.find(([name]) => name === "locks per second, 1 caller") ?? assert.fail("no lock rate for 1 caller");
   return [
-    `Three-member clusters of Keelson and ${peers} ran on one machine over loopback, and synced every write to disk. Higher is better for operations per second (ops/s), and lower is better for time and memory. "Even" means that neither product won every round. The rows with ${keys} keys were measured once, and count as even if the results differ by less than ${SINGLE_RUN_MARGIN_PERCENT}%.`,
+    `Three-member clusters of Keelson and ${peers} ran on one machine over loopback, and synced every write to disk. Higher is better for operations per second (ops/s), and lower is better for time and memory. "Even" means that neither product won every round. The rows with ${keys} keys${exception} were measured once, and count as even if the results differ by less than ${SINGLE_RUN_MARGIN_PERCENT}%.`,
     markdownTable(["benchmark", "Keelson", "etcd", "better"], rows),
-    `If the leader's whole machine fails, both systems wait for an election timeout (1 s by default) before they fail over. See [the method](${page}#compared-with-etcd) and the full list of results [where etcd is ahead](${page}#where-etcd-is-ahead).`,
-    `One caller acquires and releases ${locks} distributed locks per second with Keelson. [With redlock on ${redlock.peer}](${page}#compared-with-redlock), the rate is ${synced} per second if Redis syncs every write, and ${unsynced} if it does not.`,
+    `If the leader's whole machine fails, both systems wait for an election timeout (1 s by default) before they fail over. See [the method](${folder}performance.md#method) and the full list of results [where etcd is ahead](${folder}performance.md#where-etcd-is-ahead).`,
+    `One caller acquires and releases ${locks} distributed locks per second with Keelson. [With redlock on ${redlock.peer}](${folder}performance-details.md#compared-with-redlock), the rate is ${synced} per second if Redis syncs every write, and ${unsynced} if it does not.`,
   ];
 }
 
@@ -178,6 +186,21 @@ function failover({ etcd }: PerformanceResults): string[] {
   return [markdownTable(["product", "kills", "minimum, s", "median, s", "maximum, s"], rows)];
 }
 
+function largeStore({ "large-store": table }: PerformanceResults): string[] {
+  const rows = [...Map.groupBy(table.rows, (row) => cellOf(table, row, "step")).values()].flat();
+  return [formatTable({ ...table, rows }), table.notes.map((note) => `- ${note}`).join("\n")];
+}
+
+function networkFaults({ network }: PerformanceResults): string[] {
+  const count = (product: string): number => network.notes.filter((line) => line.startsWith(`${product}: `)).length;
+  return [formatTable(network), `Failed checks: ${count("keelson")} for Keelson, and ${count("etcd")} for etcd.`];
+}
+
+/** Whether a cell of the availability table shows a failure that no failover or alarm explains. */
+function showsDisruption(cell: string): boolean {
+  return cell.split(" / ").some((value) => value === "FAILED" || numberIn(value) > 0);
+}
+
 function availability({ availability: keelson, "availability-etcd": etcd }: PerformanceResults): string[] {
   const columns = [...AVAILABILITY_COSTS, "result"];
   const rows = keelson.rows.map((row) => {
@@ -189,13 +212,10 @@ function availability({ availability: keelson, "availability-etcd": etcd }: Perf
   });
   const passed = (table: Tabulated): string =>
     `${table.rows.filter((row) => cellOf(table, row, "result") === "passed").length} of ${table.rows.length}`;
-  const problems = ({ notes }: Tabulated) =>
-    notes.filter((line) => !/expected with both products|: not run, /.test(line));
+  const disrupted = rows.filter(([, ...cells]) => cells.some(showsDisruption));
   return [
     `Keelson passed ${passed(keelson)} cases, and ${etcd.peer} passed ${passed(etcd)}.`,
-    markdownTable(["case", ...columns], rows),
-    ...formatNotes("Keelson's cases failed for these reasons:", problems(keelson)),
-    ...formatNotes("etcd's cases failed for these reasons:", problems(etcd)),
+    markdownTable(["case", ...columns], disrupted),
   ];
 }
 
@@ -236,14 +256,6 @@ function course({ course: { summary } }: PerformanceResults): string[] {
 
 function printed(part: TabulatedPart, columns?: string[]): Block<PerformanceResults> {
   return { name: part, needs: [part], write: (results) => [formatTable(results[part], columns)] };
-}
-
-function printedWithNotes(part: TabulatedPart, introduction: string): Block<PerformanceResults> {
-  return {
-    name: part,
-    needs: [part],
-    write: (results) => [formatTable(results[part]), ...formatNotes(introduction, results[part].notes)],
-  };
 }
 
 /** Returns a table with one line per metric of the matching rows. A row name's prefix up to the colon is omitted. */

@@ -1,8 +1,9 @@
-// The measurements of docs/evidence/performance.md.
+// The measurements of docs/evidence/performance.md and performance-details.md.
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { redisVersion } from "../../bench/locks/servers.ts";
 import type { Compared } from "../../bench/peer/report.ts";
+import { PREVIOUS_RELEASE } from "../../bench/previous-release.ts";
 import type { JsonReport } from "../../src/course/report/index.ts";
 import { etcdVersion } from "../../test/support/system-programs.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
@@ -10,7 +11,7 @@ import type { Run } from "./blocks.ts";
 import { type Part, type Parts, type Program, programPart, runCommand } from "./part.ts";
 import { type Tabulated, tableFrom } from "./printed-table.ts";
 
-/** A run of `npm run bench`. */
+/** A run of `npm run bench` or bench/storage.ts. */
 export interface Compare extends Required<Run> {
   readonly figures: readonly Compared[];
 }
@@ -19,6 +20,7 @@ export interface PerformanceResults {
   readonly etcd: Compare;
   readonly "etcd-tls": Compare;
   readonly "large-store": Tabulated;
+  readonly release: Compare;
   readonly network: Tabulated;
   readonly availability: Tabulated;
   readonly "availability-etcd": Tabulated;
@@ -49,18 +51,28 @@ interface Benchmark extends Omit<Program<Tabulated>, "run"> {
 const etcd = (): string => `etcd ${etcdVersion()}`;
 const redis = (): string => `Redis ${redisVersion()}`;
 
-const AVAILABILITY = { size: { real: "", tiny: "--small --only SIGTERM" }, verdict: /^\| case /m, peer: etcd };
-const DELETION = { minutes: 1, size: { real: "--keys 200000", tiny: "--keys 500" }, verdict: /^done$/m };
+const AVAILABILITY = {
+  size: { real: "--only manual", tiny: "--small --only SIGTERM" },
+  verdict: /^\| case /m,
+  peer: etcd,
+};
+const DELETION = { minutes: 0.5, size: { real: "--keys 100000", tiny: "--keys 500" }, verdict: /^done$/m };
 
 export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
   etcd: comparison(15, "--peer etcd", { trialFlags: "--keys 1000" }),
-  "etcd-tls": comparison(11, "--peer etcd --tls --keys 0"),
+  "etcd-tls": comparison(5, "--peer etcd --tls --brief"),
   "large-store": benchmark({
-    minutes: 4,
-    command: "node bench/full-store.ts",
+    minutes: 9,
+    command: `node bench/full-store.ts --sides keelson,etcd,${PREVIOUS_RELEASE.version} --restarts 3`,
     size: { real: "--keys 1000000", tiny: "--keys 1000" },
     verdict: /^etcd: the new member caught up/m,
     peer: etcd,
+  }),
+  release: programPart({
+    minutes: 4,
+    command: "node bench/storage.ts",
+    size: { real: "--rounds 3 --seconds 2", tiny: "--rounds 1 --seconds 0.2 --keys 1000" },
+    run: runComparison,
   }),
   network: benchmark({
     minutes: 5,
@@ -69,10 +81,10 @@ export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
     verdict: /^\| fault /m,
     peer: etcd,
   }),
-  availability: benchmark({ ...AVAILABILITY, minutes: 12, command: "npm run torture -- --availability" }),
+  availability: benchmark({ ...AVAILABILITY, minutes: 9, command: "npm run torture -- --availability" }),
   "availability-etcd": benchmark({
     ...AVAILABILITY,
-    minutes: 8,
+    minutes: 9,
     command: "npm run torture -- --availability --product etcd",
     hasFailed: () => false, // a case that etcd fails is not a bug in Keelson
   }),
@@ -106,10 +118,14 @@ export const PERFORMANCE_PARTS: Parts<PerformanceResults> = {
   }),
   deletion: benchmark({ ...DELETION, command: "node bench/large-deletion.ts" }),
   expiry: benchmark({ ...DELETION, command: "node bench/large-deletion.ts --only ttl" }),
-  unrelated: benchmark({ minutes: 2, command: "node bench/bystanders.ts", size: { real: "0.5 1", tiny: "0.01 0.01" } }),
-  simulator: benchmark({ minutes: 1, command: "node bench/simulator.ts", size: { real: "60 10", tiny: "1 1" } }),
-  testing: benchmark({ minutes: 1, command: "node bench/testing.ts", size: { real: "100", tiny: "10" } }),
-  checker: benchmark({ minutes: 0.5, command: "node bench/checker.ts", size: { real: "7", tiny: "1" } }),
+  unrelated: benchmark({
+    minutes: 1.5,
+    command: "node bench/bystanders.ts",
+    size: { real: "0.3 1", tiny: "0.01 0.01" },
+  }),
+  simulator: benchmark({ minutes: 0.5, command: "node bench/simulator.ts", size: { real: "60 5", tiny: "1 1" } }),
+  testing: benchmark({ minutes: 1, command: "node bench/testing.ts", size: { real: "30", tiny: "10" } }),
+  checker: benchmark({ minutes: 0.5, command: "node bench/checker.ts", size: { real: "3", tiny: "1" } }),
   course: programPart({
     minutes: 4,
     command: "bin/keelson course",
@@ -124,13 +140,15 @@ function comparison(minutes: number, flags: string, { trialFlags = "" } = {}): P
     minutes,
     command: `npm run bench -- ${flags}`,
     size: { real: "--rounds 3 --seconds 2", tiny: `--rounds 1 --seconds 0.05 ${trialFlags}` },
-    async run(command) {
-      const file = path.join(temporaryDirectory(), "figures.json");
-      await runCommand(command, { extraWords: ["--json", file] });
-      const { peer, figures }: Compare = JSON.parse(readFileSync(file, "utf8"));
-      return { command, peer, figures };
-    },
+    run: runComparison,
   });
+}
+
+async function runComparison(command: string): Promise<Compare> {
+  const file = path.join(temporaryDirectory(), "figures.json");
+  await runCommand(command, { extraWords: ["--json", file] });
+  const { peer, figures }: Compare = JSON.parse(readFileSync(file, "utf8"));
+  return { command, peer, figures };
 }
 
 function benchmark({ peer, verdict, needsBundle, ...program }: Benchmark): Part<Tabulated> {

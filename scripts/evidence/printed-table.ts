@@ -44,8 +44,3 @@ export function formatTable(table: Tabulated, columns = table.head.slice(1)): st
   const rows = table.rows.map((row) => head.map((column) => cellOf(table, row, column).replace(/^\d+$/, grouped)));
   return markdownTable(head, rows);
 }
-
-/** Quotes lines of a program's output in a code block. Returns no paragraphs if there are no lines. */
-export function formatNotes(introduction: string, notes: readonly string[]): string[] {
-  return notes.length === 0 ? [] : [introduction, ["```text", ...notes, "```"].join("\n")];
-}

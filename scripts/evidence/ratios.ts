@@ -6,14 +6,16 @@ const PLOT = { left: 370, right: 730, top: 44, bottom: 590 };
 /** The axis is logarithmic. A ratio beyond its ends is drawn at the end. */
 const TICKS = [0.125, 0.25, 0.5, 1, 2, 4, 8, 16];
 
+type Rounds = Pick<Compared, "keelson" | "peer" | "higherIsBetter">;
+
 /** Returns the lowest and highest per-round ratio between the two products. */
-function spreadOf({ keelson, peer, higherIsBetter }: Compared): readonly [number, number] {
+function spreadOf({ keelson, peer, higherIsBetter }: Rounds): readonly [number, number] {
   const ratios = keelson.map((own, round) => (own / (peer[round] ?? Number.NaN)) ** (higherIsBetter ? 1 : -1));
   return [Math.min(...ratios), Math.max(...ratios)];
 }
 
 /** Whether the result is a tie: neither product won every round. */
-export function isEven(figure: Compared): boolean {
+export function isEven(figure: Rounds): boolean {
   const [lowest, highest] = spreadOf(figure);
   return lowest <= 1 && highest >= 1;
 }

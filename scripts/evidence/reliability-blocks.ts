@@ -24,6 +24,8 @@ export const RELIABILITY_PAGE: Page<ReliabilityResults> = {
     },
     { name: "faults", needs: ["kills", "network", "soak"], write: faults },
     { name: "unattended", needs: ["unattended"], write: unattendedOperation },
+    { name: "endurance", needs: ["endurance"], write: enduranceRun },
+    { name: "engine", needs: ["engine"], write: storageEngine },
     { name: "pm2", needs: ["pm2"], write: ({ pm2 }) => [markdownTable(["metric", "value"], pm2.rows)] },
     { name: "programs", needs: ["programs"], write: applicationBugs },
   ],
@@ -36,6 +38,8 @@ function summary(results: ReliabilityResults): string[] {
   const count = (run: Printed, pattern: RegExp): string => grouped(find(run, pattern));
   const violations = (run: Printed): string => count(run, /^violations: (\d+)/);
   const operations = (run: Printed): string => `${count(run, /^operations: (\d+)/)} operations`;
+  const ifMeasured = (run: Printed | undefined, cells: (run: Printed) => string[]): string[] =>
+    run === undefined ? ["not measured yet", ""] : cells(run);
   const rows = [
     ["deterministic simulation", `${total(({ totals }) => totals.runs)} runs`, total(({ totals }) => totals.failing)],
     [
@@ -54,6 +58,17 @@ function summary(results: ReliabilityResults): string[] {
       "unattended operation test",
       `${count(unattended, /: (\d+) events in /)} incidents in ${count(unattended, / events in (\d+) s/)} s`,
       violations(unattended),
+    ],
+    [
+      "endurance test",
+      ...ifMeasured(results.endurance, (run) => [
+        `${count(run, /^acknowledged: (\d+) MiB/)} MiB written in ${count(run, / events in (\d+) s/)} s`,
+        violations(run),
+      ]),
+    ],
+    [
+      "storage engine test",
+      ...ifMeasured(results.engine, (run) => [`${count(run, /^commits: (\d+)/)} commits`, run.hasFailed ? "1" : "0"]),
     ],
     [
       `differential test against ${differential.peer}`,
@@ -103,6 +118,20 @@ function unattendedOperation({ unattended: run }: ReliabilityResults): string[] 
     ["disk space in each third of the run", find(run, /^disk of the largest member: (.*) by thirds/)],
   ];
   return [markdownTable(["metric", "value"], rows)];
+}
+
+function enduranceRun({ endurance: run }: ReliabilityResults): string[] {
+  const metrics = ["written", "CPU time per put", "peak memory", "peak disk use", "peak disk use between events"];
+  const rows = metrics.map((name) => [name, ...find(run, new RegExp(`^  ${name}: (.*)$`)).split(", ")]);
+  return [
+    markdownTable(["metric", "first third", "second third", "last third"], rows),
+    `Growth was ${find(run, /^growth was (.*)$/)}.`,
+  ];
+}
+
+function storageEngine({ engine }: ReliabilityResults): string[] {
+  const head = ["seeds passed", "commits", "kills", "defragmentations"];
+  return [markdownTable(head, [head.map((name) => grouped(find(engine, new RegExp(`^${name}: (\\d+)`))))])];
 }
 
 function applicationBugs({ programs }: ReliabilityResults): string[] {

@@ -12,6 +12,8 @@ export interface ReliabilityResults {
   readonly network: Printed;
   readonly soak: Printed;
   readonly unattended: Printed;
+  readonly endurance: Printed;
+  readonly engine: Printed;
   readonly pm2: Tabulated;
   readonly programs: Tabulated;
   readonly coverage: Tabulated;
@@ -57,7 +59,22 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
     run: (command) => runCommand(command, { verdict: VIOLATIONS }),
     hasFailed,
   }),
-  unattended: torturePart(6, { real: "--year --minutes 5 --seed 7", tiny: "--year --minutes 1 --only wiped --seed 7" }),
+  unattended: torturePart(5.5, {
+    real: "--year --minutes 5 --seed 7",
+    tiny: "--year --minutes 1 --only wiped --seed 7",
+  }),
+  // The growth check needs six rounds, which can take longer than ten minutes.
+  endurance: torturePart(12, {
+    real: "--endurance --minutes 10 --rounds 6 --seed 7",
+    tiny: "--endurance --minutes 1 --rounds 1 --seed 7",
+  }),
+  engine: programPart({
+    minutes: 1.5,
+    command: "npm run seeds:engine --",
+    size: { real: "--minutes 1", tiny: "--seed 1 --workload mixed" },
+    run: (command) => runCommand(command, { verdict: /^seeds passed: \d+$/m }),
+    hasFailed,
+  }),
   pm2: programPart({
     minutes: 1.5,
     command: "node test/embedded/pm2/main.ts",
@@ -67,20 +84,20 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
   programs: programPart({
     minutes: 2,
     command: "node test/testing/find-bugs.ts",
-    size: { real: "--seeds 20 --corrected 20", tiny: "--seeds 1 --corrected 1 lost-job" },
+    size: { real: "--seeds 12 --corrected 4", tiny: "--seeds 1 --corrected 1 lost-job" },
     run: tableFrom,
   }),
   coverage: programPart({
-    minutes: 2,
+    minutes: 1.5,
     command: "npm run coverage:simulator --",
-    size: { real: "--to 100", tiny: "--to 1" },
+    size: { real: "--to 25", tiny: "--to 1" },
     run: tableFrom,
   }),
-  twice: campaignPart("--system core --twice", { seeds: 200, minutes: 0.5 }),
-  core: campaignPart("--system core", { seeds: 2000, minutes: 1.5 }),
-  join: campaignPart("--system join", { seeds: 500, minutes: 2 }),
-  full: campaignPart("--system full", { seeds: 500, minutes: 2 }),
-  members: campaignPart("--system members", { seeds: 1000, minutes: 2 }),
+  twice: campaignPart("--system core --twice", { seeds: 100, minutes: 0.5 }),
+  core: campaignPart("--system core", { seeds: 1000, minutes: 1 }),
+  join: campaignPart("--system join", { seeds: 250, minutes: 1.5 }),
+  full: campaignPart("--system full", { seeds: 250, minutes: 1.5 }),
+  members: campaignPart("--system members", { seeds: 500, minutes: 1.5 }),
 };
 
 /** Creates a torture test part. It fails without network namespaces, instead of falling back to loopback. */

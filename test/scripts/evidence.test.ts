@@ -6,6 +6,7 @@ import { type TestContext, test } from "node:test";
 import { compare } from "../../bench/peer/report.ts";
 import { outdatedFiles, type Page } from "../../scripts/evidence/blocks.ts";
 import { AVAILABILITY_COSTS, whereEtcdIsAhead } from "../../scripts/evidence/etcd-ahead.ts";
+import { largeStoreRatio } from "../../scripts/evidence/large-store.ts";
 import {
   describeStatus,
   type MeasurementPlan,
@@ -20,6 +21,7 @@ import { RELIABILITY_PAGE } from "../../scripts/evidence/reliability-blocks.ts";
 import type { ReliabilityResults } from "../../scripts/evidence/reliability-parts.ts";
 import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { enduranceSummary } from "../torture/year/endurance/run.ts";
 
 type Results = Record<"one" | "two", number>;
 
@@ -192,6 +194,33 @@ test("the reliability table reads a run's summary line, not its progress lines",
   const summary = "etcd and keelson: 200 sequences, 50 operations, 77 answers compared in 9 s: 0 differences\n";
   assert.match(tableOf(`100 sequences, 33 answers compared\n${summary}`), /\| 77 responses \| 0 \|/);
   assert.throws(() => tableOf(summary + summary), /more than once/);
+});
+
+test("the reliability page says whether the endurance test checked growth", () => {
+  const sample = { memory: 2 ** 20, disk: 0, cpuSeconds: 1, puts: 1, bytes: 1, isDuringEvent: false };
+  const result = { seconds: 600, writtenBytes: 3, outcomes: [], samples: [sample, sample, sample], violations: [] };
+  const { write } = RELIABILITY_PAGE.blocks.find(({ name }) => name === "endurance") ?? assert.fail();
+  const textAfter = (rounds: number): string => {
+    const stdout = enduranceSummary({ ...result, rounds }, { seed: 1, seconds: 600, quotaBytes: 8 });
+    return write({ endurance: { command: "run", stdout, hasFailed: false } } as ReliabilityResults).join("\n");
+  };
+  assert.match(textAfter(5), /Growth was not checked/);
+  assert.match(textAfter(6), /Growth was checked over 6 rounds/);
+  assert.ok(textAfter(6).includes("| peak memory | 1 MiB | 1 MiB | 1 MiB |"));
+});
+
+test("the restart of a large store is even unless one product wins every round", () => {
+  const ratioWith = (etcdRounds: string): number => {
+    const rows = [
+      ["keelson", "restart", "10"],
+      ["etcd", "restart", "5"],
+    ];
+    const notes = ["keelson: seconds of each restart: 9, 10, 11", `etcd: seconds of each restart: ${etcdRounds}`];
+    const table = { command: "", head: ["product", "step", "seconds"], rows, notes, hasFailed: false };
+    return largeStoreRatio(table, "restart", "seconds");
+  };
+  assert.equal(ratioWith("4, 5, 6"), 0.5);
+  assert.equal(ratioWith("4, 5, 12"), 1);
 });
 
 test("a stored p99 with too few samples has no ratio", () => {
