@@ -5,7 +5,7 @@
 //                                [--size 3] [--secure] [--loopback] [--verbose]
 //   node test/torture/torture.ts --compare [--rounds 5] [--parallel 3] [--only WORDS] [--seed 1] [--verbose]
 //   node test/torture/torture.ts --year [--minutes 30] [--only WORDS] [--seed 1]
-//   node test/torture/torture.ts --endurance [--minutes 40] [--release DIR] [--seed 1]
+//   node test/torture/torture.ts --endurance [--minutes 40] [--rounds 1] [--release DIR] [--seed 1]
 //   node test/torture/torture.ts --availability [--product keelson] [--only WORDS] [--small]
 import path from "node:path";
 import { parseArgs } from "node:util";
@@ -124,12 +124,13 @@ async function runYear(): ReturnType<typeof compareProducts> {
 }
 
 async function runEndurance(): ReturnType<typeof compareProducts> {
-  refuse([...Object.keys({ ...TORTURE_FLAGS, ...COMPARISON_FLAGS }), "year", "availability"], "with --endurance");
+  refuse([...Object.keys(TORTURE_FLAGS), "parallel", "only", "year", "availability"], "with --endurance");
   const lack = skipWithoutNamespaces();
   if (lack !== false) fail(`--endurance ${lack}`);
   const seconds = 60 * positive("minutes", values.minutes ?? "40");
   const checkout = values.release === undefined ? undefined : path.resolve(values.release);
-  const options = { seed, seconds, quotaBytes: ENDURANCE_QUOTA_BYTES, checkout };
+  const roundsMin = positive("rounds", values.rounds ?? "1");
+  const options = { seed, seconds, roundsMin, quotaBytes: ENDURANCE_QUOTA_BYTES, checkout };
   const result = await endurance(options, onProgress);
   return { text: enduranceSummary(result, options), violations: result.violations };
 }

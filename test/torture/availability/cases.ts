@@ -78,7 +78,9 @@ function casesOf(row: Row, mode: Mode): readonly Case[] {
   }));
 }
 
-/** Returns the cases whose name contains one of the comma-separated `words`. */
+/** Returns the cases whose name contains one of the comma-separated `words`. The word "manual" selects that mode. */
 export function casesNamed(words: string): readonly Case[] {
-  return CASES.filter(({ name }) => words.split(",").some((word) => name.includes(word)));
+  return CASES.filter(({ name, isAuto, hasPasswords }) =>
+    words.split(",").some((word) => (word === "manual" ? !isAuto && !hasPasswords : name.includes(word))),
+  );
 }

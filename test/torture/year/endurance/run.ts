@@ -23,6 +23,8 @@ export interface EnduranceOptions {
   readonly seed: number;
   /** The run ends with the first complete round of events after this time. */
   readonly seconds: number;
+  /** The run continues past `seconds` until it has completed this many rounds. */
+  readonly roundsMin?: number;
   readonly quotaBytes: number;
   /** The built checkout of another release to run. */
   readonly checkout?: string | undefined;
@@ -50,7 +52,7 @@ async function playEndurance(
   options: EnduranceOptions & { readonly logDirectory: string },
   onProgress: OnProgress,
 ): Promise<EnduranceResult> {
-  const { seed, quotaBytes, checkout } = options;
+  const { seed, quotaBytes, checkout, roundsMin = 1 } = options;
   const volumeBytes = QUOTAS_PER_VOLUME * quotaBytes;
   const began = performance.now();
   const elapsed = (): number => (performance.now() - began) / 1000;
@@ -85,7 +87,7 @@ async function playEndurance(
         onProgress(`${outcome}; ${inMib(load.bytes)} written`);
       }
       rounds++;
-    } while (elapsed() < options.seconds && site.violations.size === 0);
+    } while ((elapsed() < options.seconds || rounds < roundsMin) && site.violations.size === 0);
     for (const pod of site.pods) await site.until("all TTL keys expire", async () => (await pod.count(EXPIRING)) === 0);
   } catch (error) {
     const when = event === undefined ? "between events" : `during ${event}`;
@@ -159,9 +161,9 @@ export function enduranceSummary(result: EnduranceResult, { seed, quotaBytes }: 
     ...[...grouped].map(([outcome, { length }]) => `  ${outcome} (${length})`),
     "by thirds of the run (CPU time of all members; memory and disk use of the largest member):",
     ...trendLines(samples),
-    ...(rounds < TREND_ROUNDS_MIN
-      ? [`growth was not checked, because that needs ${TREND_ROUNDS_MIN} rounds of events`]
-      : []),
+    rounds < TREND_ROUNDS_MIN
+      ? `growth was not checked, because that needs ${TREND_ROUNDS_MIN} rounds of events`
+      : `growth was checked over ${rounds} rounds of events`,
     ...violationLines(result),
   ].join("\n");
 }
