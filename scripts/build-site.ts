@@ -114,10 +114,13 @@ const withoutCollectionModels: Plugin = {
 const withoutBackups: Plugin = {
   name: "without-backups",
   setup({ onLoad }) {
-    onLoad({ filter: /[\\/]src[\\/]db[\\/]mvcc[\\/]bolt[\\/]writer\.ts$/ }, () => ({
-      contents: `function absent() { throw new Error("this page was built without backups"); }
-        export { absent as boltPages, absent as writeBolt };`,
-    }));
+    onLoad({ filter: /[\\/]src[\\/]db[\\/](?:mvcc|auth)[\\/]backup\.ts$/ }, ({ path: file }) => {
+      const functions = readFileSync(file, "utf8").match(/(?<=^export function\*? )\w+/gm) ?? [];
+      return {
+        contents: `function absent() { throw new Error("this page was built without backups"); }
+          export { ${functions.map((name) => `absent as ${name}`).join(", ")} };`,
+      };
+    });
   },
 };
 
