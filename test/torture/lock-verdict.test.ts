@@ -36,7 +36,7 @@ test("wrongHolders reports a guarded write by a client that is not first in the 
   assert.deepEqual(wrongHolders([...sound, put(6, "guarded", "lock/2@3")]), []);
   const second = [...sound.slice(0, 3), put(5, "guarded", "lock/2@3")];
   assert.match(wrongHolders(second).join(), /lock\/2@3 wrote under the lock at revision 5, but lock\/1@2 held it/);
-  assert.match(wrongHolders([...sound, put(6, "guarded", "lock/1@2")]).join(), /lock\/2@3 had it/);
+  assert.match(wrongHolders([...sound, put(6, "guarded", "lock/1@2")]).join(), /lock\/2@3 held it/);
   const again = [...sound, remove(6, "lock/2"), put(7, "lock/1"), put(8, "guarded", "lock/1@2")];
-  assert.match(wrongHolders(again).join(), /lock\/1@7 had it/);
+  assert.match(wrongHolders(again).join(), /lock\/1@7 held it/);
 });

@@ -30,7 +30,7 @@ for (const [habit, change] of Object.entries({
 })) {
   test(`Traffic counts one election and one heartbeat with ${habit}`, () => {
     const { traffic } = elected({ ...USUAL, ...change });
-    assert.deepEqual(traffic.activityOf("0000"), { messages: 8, campaigns: 1, heartbeats: 1, ledLast: true });
+    assert.deepEqual(traffic.activityOf("0000"), { messages: 8, campaigns: 1, heartbeats: 1, lastActedAsLeader: true });
   });
 }
 
