@@ -110,7 +110,7 @@ test("the replica process prints usage advice if no simulator is listening", asy
   assert.match(output.text, new RegExp(`no simulator is listening on UDP port ${port}.*\\./run .*course shell`));
 });
 
-test("the replica process reports invalid arguments or state with one line and exit status 2", async () => {
+test("the replica process reports invalid arguments or state briefly, with exit status 2", async () => {
   const damaged = path.join(root, "damaged");
   const cases: readonly (readonly [readonly string[], string])[] = [
     [[], "usage: 3700kvstore <UDP port> <own id> <other id> [<other id> ...]"],
@@ -129,7 +129,7 @@ test("the replica process reports invalid arguments or state with one line and e
     const [status] = await once(replica, "close");
     assert.equal(status, 2, output.text);
     assert.ok(output.text.startsWith(`3700kvstore: ${message}`), output.text);
-    assert.equal(output.text.split("\n").length, 2, output.text);
+    assert.equal(output.text.split("\n").length, message.startsWith("usage") ? 3 : 2, output.text);
   }
 });
 

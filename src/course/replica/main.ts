@@ -108,7 +108,7 @@ function exitWithSimulator(socket: Socket, port: number): (error: NodeJS.ErrnoEx
 
 /** Returns the parsed arguments, or an error message. */
 function parseArguments([port, id, ...others]: readonly string[]): Arguments | string {
-  if (port === undefined || id === undefined || others.length === 0) return `${usage}. ${howToRun}`;
+  if (port === undefined || id === undefined || others.length === 0) return `${usage}\n${howToRun}`;
   const number = Number(port);
   if (!Number.isInteger(number) || number < 1 || number > 65_535) {
     return `port "${port}" is not a UDP port (1 to 65535); ${usage}`;
