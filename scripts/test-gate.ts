@@ -8,8 +8,7 @@ export const OUTSIDE_GATE = [
   "test/mutations/{core,members,full,join}.sim.test.ts",
   "test/course/{steps/planted,explain/sound-replica}.sim.test.ts",
   "test/course/{steps/maelstrom,steps/command,planted/diagnosis,explain/planted-mistakes,replicas}.e2e.test.ts",
-  "test/testing/{programs,examples,key-locks}.sim.test.ts",
-  "test/lab/full/client-methods.sim.test.ts",
+  "test/testing/{programs,examples,key-locks,modules,chaos}.sim.test.ts",
   // Installations, container images and the manual's procedures.
   "test/{package,installation,db/adapters/load-lmdb}.e2e.test.ts",
   "test/deploy/{image,compose,kubernetes/kubernetes}.deploy.test.ts",
