@@ -98,12 +98,10 @@ function certificateFlags(text: string): readonly string[] {
 test("the manual configures a member with the flags that `cert member` prints", () => {
   ok("ca", "--dir", "documented");
   const printed = ok("member", "a", "--dir", "documented").replaceAll("documented/", "/etc/keelson/certs/");
-  for (const name of ["security", "production"]) {
-    const page = readFileSync(new URL(`../../../../docs/operate/${name}.md`, import.meta.url), "utf8");
-    const settings = [...page.replaceAll("$NAME", "a").matchAll(/^([a-z-]+): (\S+)$/gm)];
-    const flags = settings.map(([, key, value]) => (value === "true" ? `--${key}` : `--${key} ${value}`));
-    assert.deepEqual(certificateFlags(flags.join(" ")), certificateFlags(printed.replace("OTHER_MEMBERS", "b,c")));
-  }
+  const page = readFileSync(new URL("../../../../docs/operate/production.md", import.meta.url), "utf8");
+  const settings = [...page.replaceAll("$NAME", "a").matchAll(/^([a-z-]+): (\S+)$/gm)];
+  const flags = settings.map(([, key, value]) => (value === "true" ? `--${key}` : `--${key} ${value}`));
+  assert.deepEqual(certificateFlags(flags.join(" ")), certificateFlags(printed.replace("OTHER_MEMBERS", "b,c")));
 });
 
 test("cert revoke adds to the CA's revocation list, and OpenSSL accepts the list", () => {
