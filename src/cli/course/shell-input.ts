@@ -11,8 +11,10 @@ export class ShellInput {
 
   /** Yields lines until the input ends. Throws ConfigError if piped input is not text. */
   async *lines(): AsyncGenerator<string, void> {
+    if (process.stdin.isTTY) return yield* this.#typedLines();
     try {
-      yield* process.stdin.isTTY ? this.#typedLines() : textLines(process.stdin);
+      // As on a terminal, a carriage return also ends a command.
+      for await (const line of textLines(process.stdin)) yield* line.split("\r");
     } catch (error) {
       if (error instanceof InputError) throw new ConfigError(`cannot read standard input: ${error.message}`);
       throw error;

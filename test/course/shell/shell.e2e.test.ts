@@ -53,7 +53,7 @@ describe("course shell", { concurrency: 4 }, () => {
   test("a typo sets the exit status, later commands run, and quit does not wait for the end of the input", async () => {
     const { cwd, words, replicasExit } = project();
     await using shell = new RunningProgram(KEELSON, words, { cwd });
-    shell.write("gte k\nput k v\nquit\nhelp\n");
+    shell.write("gte k\rput k v\nquit\nhelp\n");
     assert.equal(await shell.ended(), 1);
     assert.match(shell.stdout, /\nok \(.*\n$/);
     await replicasExit();
