@@ -41,7 +41,7 @@ describe("keelson course steps", { concurrency: 2, timeout: 1_200_000 }, () => {
 
   test("an empty program fails the first step, and the skipped steps leave no files", async () => {
     const { status, stdout, cwd } = await steps([], projectWith(""));
-    assert.match(stdout, /^FAILED +hello .*exit status 0.*Open a UDP socket.*1 failed, 27 not run/ms);
+    assert.match(stdout, /^FAILED +hello .*exit status 0.*Open a UDP\s+socket.*1 failed, 27 not run/ms);
     assert.deepEqual(readdirSync(path.join(cwd, "runs/steps-1")), ["hello"]);
     assert.equal(status, 1);
   });
