@@ -52,6 +52,23 @@ for (const name of ["heartbeat", "stable-leader"]) {
   });
 }
 
+test("heartbeat fails a leader that omits one follower from its heartbeats", () => {
+  const omitsOne = filtered((id) => {
+    let announcedTerm: unknown;
+    return {
+      receives: () => true,
+      sends({ entries, dst, term }) {
+        if (entries === undefined || Number(dst) !== (Number(id) + 1) % 5) return true;
+        const isFirstOfTerm = term !== announcedTerm;
+        announcedTerm = term;
+        return isFirstOfTerm;
+      },
+    };
+  });
+  const { verdict, decidingAttempt: shown, report } = runStep(stepNamed("heartbeat"), omitsOne, { seed: 1 });
+  assert.deepEqual([verdict, shown.reachedTest], ["failed", true], report);
+});
+
 test("store is retried if an election loses an unreplicated put", () => {
   const store = stepNamed("store");
   const interrupted: Step = {
