@@ -8,25 +8,26 @@ export const OUTSIDE_GATE = [
   "test/mutations/{core,members,full,join}.sim.test.ts",
   "test/course/{steps/planted,explain/sound-replica}.sim.test.ts",
   "test/course/{steps/maelstrom,steps/command,planted/diagnosis,explain/planted-mistakes,replicas}.e2e.test.ts",
-  "test/testing/{programs,examples,key-locks,modules,chaos}.sim.test.ts",
+  "test/testing/{programs,examples,key-locks,modules,chaos,recipes/recipes}.sim.test.ts",
   // Installations, container images and the manual's procedures.
   "test/{package,installation,db/adapters/load-lmdb}.e2e.test.ts",
   "test/deploy/{image,compose,kubernetes/kubernetes}.deploy.test.ts",
-  "test/docs/{manual,troubleshooting,example-go,example-service}.e2e.test.ts",
+  "test/docs/{manual,production,troubleshooting,example-go,example-service}.e2e.test.ts",
   "test/course/example-replica.e2e.test.ts",
   // The longest browser tests, and the longest comparisons with etcd.
-  "test/web/{trace,playground,cluster-page}.e2e.test.ts",
+  "test/web/{trace,playground,cluster-page,lessons-page}.e2e.test.ts",
   "test/etcd/{etcd-3.5,certificates/generated,differential/tester,clients/{patroni,kubernetes}}.e2e.test.ts",
-  "test/cli/etcdctl-parity.e2e.test.ts",
+  "test/{cli/etcdctl-parity,etcd/{etcd-directory,stopped-member}}.e2e.test.ts",
   // The tools for long runs.
-  "test/{bench/{locks,peers},torture/{network/network,soak/soak},scripts/fresh-seeds}.e2e.test.ts",
+  "test/{bench/{locks,peers},scripts/fresh-seeds}.e2e.test.ts",
+  "test/torture/{availability/availability,network/network,soak/soak}.e2e.test.ts",
   "test/lab/{campaign/{command,shard-command},explain/any-trace,simulator/replay/replay}.sim.test.ts",
   // Slow scenarios of the database and of the course's replica.
   "test/course/replica-in-virtual-time.sim.test.ts",
-  "test/cli/{large-recovery,without-quorum}.e2e.test.ts",
+  "test/cli/{declarative,interruptions,large-recovery,offline-interruptions,unusual-input,without-quorum}.e2e.test.ts",
   "test/db/replica/{long-commands,memory}.sim.test.ts",
-  "test/embedded/{full-volume,hosts,restore-time,unattended}.e2e.test.ts",
-  "test/server/{cluster/{apart,slow-link},process/memory-limits}.e2e.test.ts",
+  "test/embedded/{code-cache,full-volume,hosts,page,restore-time,root,short-runs,unattended}.e2e.test.ts",
+  "test/server/{cluster/{apart,late-mounts,slow-link},process/memory-limits}.e2e.test.ts",
   "test/server/storage/{compressed-volume,damaged-sqlite-wal,full-volume,large-store,sqlite-shell}.e2e.test.ts",
 ];
 
