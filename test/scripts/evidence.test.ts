@@ -196,9 +196,10 @@ test("the reliability table reads a run's summary line, not its progress lines",
   assert.throws(() => tableOf(summary + summary), /more than once/);
 });
 
-test("the reliability page says whether the endurance test checked growth", () => {
+test("the reliability page says whether the endurance test checked growth, and how its events ended", () => {
   const sample = { memory: 2 ** 20, disk: 0, cpuSeconds: 1, puts: 1, bytes: 1, isDuringEvent: false };
-  const result = { seconds: 600, writtenBytes: 3, outcomes: [], samples: [sample, sample, sample], violations: [] };
+  const outcomes = ["backup: aborted", "backup: finished", "backup: aborted"];
+  const result = { seconds: 600, writtenBytes: 3, outcomes, samples: [sample, sample, sample], violations: [] };
   const { write } = RELIABILITY_PAGE.blocks.find(({ name }) => name === "endurance") ?? assert.fail();
   const textAfter = (rounds: number): string => {
     const stdout = enduranceSummary({ ...result, rounds }, { seed: 1, seconds: 600, quotaBytes: 8 });
@@ -207,6 +208,7 @@ test("the reliability page says whether the endurance test checked growth", () =
   assert.match(textAfter(5), /Growth was not checked/);
   assert.match(textAfter(6), /Growth was checked over 6 rounds/);
   assert.ok(textAfter(6).includes("| peak memory | 1 MiB | 1 MiB | 1 MiB |"));
+  assert.ok(textAfter(6).includes("| backup | aborted | 2 |\n| backup | finished | 1 |"));
 });
 
 test("the restart of a large store is even unless one product wins every round", () => {
