@@ -8,7 +8,7 @@ import { cellOf, formatTable, numberIn } from "./printed-table.ts";
 import type { ReliabilityResults } from "./reliability-parts.ts";
 
 const CAMPAIGNS = ["members", "full", "join", "core", "twice"] as const;
-const RUNS = ["exhaustive", "kills", "network", "soak", "unattended", "endurance", "engine", "differential"] as const;
+const RUNS = ["exhaustive", "kills", "network", "soak", "unattended", "differential"] as const;
 const ANY_EXCLUSION = "runs with an exclusion" satisfies JoinCounterName;
 
 export const RELIABILITY_PAGE: Page<ReliabilityResults> = {
@@ -32,12 +32,14 @@ export const RELIABILITY_PAGE: Page<ReliabilityResults> = {
 };
 
 function summary(results: ReliabilityResults): string[] {
-  const { exhaustive, kills, network, soak, unattended, endurance, engine, differential } = results;
+  const { exhaustive, kills, network, soak, unattended, differential } = results;
   const total = (of: (campaign: Campaign) => number): string =>
     grouped(CAMPAIGNS.reduce((sum, name) => sum + of(results[name]), 0));
   const count = (run: Printed, pattern: RegExp): string => grouped(find(run, pattern));
   const violations = (run: Printed): string => count(run, /^violations: (\d+)/);
   const operations = (run: Printed): string => `${count(run, /^operations: (\d+)/)} operations`;
+  const ifMeasured = (run: Printed | undefined, cells: (run: Printed) => string[]): string[] =>
+    run === undefined ? ["not measured yet", ""] : cells(run);
   const rows = [
     ["deterministic simulation", `${total(({ totals }) => totals.runs)} runs`, total(({ totals }) => totals.failing)],
     [
@@ -59,10 +61,15 @@ function summary(results: ReliabilityResults): string[] {
     ],
     [
       "endurance test",
-      `${count(endurance, /^acknowledged: (\d+) MiB/)} MiB written in ${count(endurance, / events in (\d+) s/)} s`,
-      violations(endurance),
+      ...ifMeasured(results.endurance, (run) => [
+        `${count(run, /^acknowledged: (\d+) MiB/)} MiB written in ${count(run, / events in (\d+) s/)} s`,
+        violations(run),
+      ]),
     ],
-    ["storage engine test", `${count(engine, /^commits: (\d+)/)} commits`, engine.hasFailed ? "1" : "0"],
+    [
+      "storage engine test",
+      ...ifMeasured(results.engine, (run) => [`${count(run, /^commits: (\d+)/)} commits`, run.hasFailed ? "1" : "0"]),
+    ],
     [
       `differential test against ${differential.peer}`,
       `${count(differential, /(\d+) answers compared in /)} responses`,
