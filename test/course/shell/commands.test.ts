@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { VirtualHost } from "../../../src/course/runner/virtual-host.ts";
 import { awaitCluster, runCommand } from "../../../src/course/shell/commands.ts";
 import { type CommandResult, ShellWorld } from "../../../src/course/shell/shell-world.ts";
+import { heapBytes } from "../../support/heap.ts";
 import { DIALECTS, type DialectName } from "../planted/dialects.ts";
 import { ownReplica, planted, type Replicas } from "../steps/virtual-steps.ts";
 
@@ -95,3 +96,23 @@ for (const [commands, expected] of [
     assert.match(session(commands, planted("paper")).last, expected);
   });
 }
+
+test("the shell's memory use does not grow with the number of requests", () => {
+  const requests = 10_000;
+  const world = new ShellWorld<string>({ replicas: 3, timeoutMs: 15_000, onProblem: ({ text }) => assert.fail(text) });
+  function* heapBytesAfterGets() {
+    for (let sent = 0; sent < requests; sent++) assert.equal((yield* runCommand(world, "get k", [])).status, "ok");
+    return heapBytes();
+  }
+  let bytesPerRequest = Number.POSITIVE_INFINITY;
+  function* script() {
+    const started = yield* awaitCluster(world);
+    const before = yield* heapBytesAfterGets();
+    const after = yield* heapBytesAfterGets();
+    bytesPerRequest = (after - before) / requests;
+    return started;
+  }
+  world.run(script(), () => world.finish());
+  new VirtualHost(world, { ...ownReplica(), seed: "1" }).drive(world);
+  assert.ok(bytesPerRequest < 100, `the heap grew by ${bytesPerRequest} bytes per request`);
+});

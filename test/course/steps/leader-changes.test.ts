@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { JsonObject } from "../../../src/course/protocol.ts";
+import type { Cluster } from "../../../src/course/steps/cluster.ts";
 import type { Step } from "../../../src/course/steps/index.ts";
-import { isOk } from "../../../src/course/steps/step-client.ts";
+import { ROUND_TRIP_MS } from "../../../src/course/steps/staging/times.ts";
 import { planted, type Replicas, runStep, stepNamed } from "./virtual-steps.ts";
 
 interface Filters {
@@ -69,26 +70,70 @@ test("heartbeat fails a leader that omits one follower from its heartbeats", () 
   assert.deepEqual([verdict, shown.reachedTest], ["failed", true], report);
 });
 
-test("store is retried if an election loses an unreplicated put", () => {
-  const store = stepNamed("store");
-  const interrupted: Step = {
-    ...store,
-    *run(cluster) {
-      let isDue = cluster.attempt === 1;
-      for (const _ of store.run(cluster)) {
-        const get = cluster.client.requests.find((request) => request.type === "get" && isOk(request));
-        if (isDue && get !== undefined) {
-          cluster.pause([get.to]);
-          isDue = false;
-        }
-        yield;
-      }
-    },
+/** Replica 0000 is always the leader. Every 200 ms, it broadcasts the next put that any replica has received. */
+function slowBroadcaster({ sendsHeartbeats }: { sendsHeartbeats: boolean }): Replicas {
+  return () => {
+    const values: unknown[] = [];
+    return {
+      tickMs: 200,
+      makeReplica({ id }) {
+        const outgoing: object[] = [];
+        const send = (message: object) => outgoing.push({ src: id, dst: "FFFF", leader: "0000", ...message });
+        return {
+          start: () => send({ type: "hello" }),
+          tick() {
+            if (id !== "0000") return;
+            if (values.length > 0 || sendsHeartbeats) send({ type: "append", entries: values.splice(0, 1) });
+          },
+          receive({ type, src, MID, value }) {
+            if (type !== "put") return;
+            values.push(value);
+            send({ type: "ok", dst: src, MID });
+          },
+          takeMessages: () => outgoing.splice(0),
+        };
+      },
+    };
   };
-  const { verdict, attempts, report } = runStep(interrupted, planted("paper", "only-leader-applies"), { seed: 1 });
-  assert.equal(verdict, "passed", report);
-  assert.match(attempts[0]?.observed ?? "", /^An election interrupted the leader/);
+}
+
+test("heartbeat does not count the replication of the tester's own puts as heartbeats", () => {
+  const notesOf = (replicas: Replicas) =>
+    runStep(stepNamed("heartbeat"), replicas, { seed: 1 }).decidingAttempt.notes.join();
+  assert.match(notesOf(slowBroadcaster({ sendsHeartbeats: false })), /^The idle leader 0000 sent fewer than two/);
+  assert.equal(notesOf(slowBroadcaster({ sendsHeartbeats: true })), "");
 });
+
+/** Makes another replica the leader. The old leader can still vote, so this also works with only three replicas. */
+function* depose(cluster: Cluster, leader: string) {
+  yield* cluster.sleep(ROUND_TRIP_MS);
+  cluster.intercept(({ from, message }) => (from !== leader || message.type.endsWith("Response") ? "pass" : "lose"));
+  yield* cluster.until(() => cluster.traffic.latestLeader(cluster.except(leader)));
+  cluster.stopIntercepting();
+}
+
+for (const name of ["store", "majority-suffices"]) {
+  test(`${name} is retried if an election loses a put that only the leader applied`, () => {
+    const step = stepNamed(name);
+    const interrupted: Step = {
+      ...step,
+      *run(cluster) {
+        let isDue = cluster.attempt === 1;
+        for (const _ of step.run(cluster)) {
+          const request = cluster.client.requests.at(-1);
+          if (isDue && cluster.reachedTest && request?.type === "get") {
+            yield* depose(cluster, request.to);
+            isDue = false;
+          }
+          yield;
+        }
+      },
+    };
+    const { verdict, attempts, report } = runStep(interrupted, planted("paper", "only-leader-applies"), { seed: 1 });
+    assert.equal(verdict, "passed", report);
+    assert.match(attempts[0]?.observed ?? "", /^An election interrupted the leader/);
+  });
+}
 
 test("elect reports that vote requests get no replies, and does not advise adding elections", () => {
   const deaf = filtered(() => ({ receives: () => false, sends: () => true }));

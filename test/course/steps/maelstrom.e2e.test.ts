@@ -86,6 +86,12 @@ describe("keelson course steps --protocol maelstrom", { concurrency: 2, timeout:
         assert.ok(meanings.includes(meaning), meaning);
       assert.ok(recording.peers.some(({ puts }) => puts.some(({ invoked, ok }) => invoked.name === "write" && ok)));
       if (name === "shorter-log") assert.ok(story(recording)?.order);
+      // The viewer must find the events behind a proof that is worded for Maelstrom.
+      if (name === "minority-waits")
+        assert.ok(
+          story(recording)?.steps.some((step) => step.name === "Too early"),
+          stdout,
+        );
     });
   }
 

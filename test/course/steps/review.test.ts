@@ -7,7 +7,7 @@ import { assume, failAsStuck } from "../../../src/course/steps/attempt.ts";
 import type { Cluster } from "../../../src/course/steps/cluster.ts";
 import type { Step } from "../../../src/course/steps/index.ts";
 import { put } from "../../../src/course/steps/staging/requests.ts";
-import { startElected } from "../../../src/course/steps/staging/start.ts";
+import { startElected, startServing } from "../../../src/course/steps/staging/start.ts";
 import { plainText, Recording, story } from "../../../src/lab/explain/index.ts";
 import { planted, type Replicas, runStep, stepNamed } from "./virtual-steps.ts";
 
@@ -67,6 +67,18 @@ test("a double vote in an ambiguous message format produces a note instead of a 
   const { verdict, decidingAttempt: shown } = runStep(splitVote(true), planted("terse", "votes-twice"), { seed: 1 });
   assert.equal(verdict, "passed");
   assert.match(shown.notes.join(), /voted twice.*That is a guess/);
+});
+
+test("a step that is not staged suggests plain JSON only if it needs log entries and cannot read them", () => {
+  function* run(cluster: Cluster) {
+    yield* startServing(cluster);
+    assume(false, "Nothing happened.");
+  }
+  const notesOf = (name: string, replicas: Replicas) =>
+    runStep({ ...stepNamed(name), run }, replicas, { seed: 1 }).decidingAttempt.notes.join();
+  assert.match(notesOf("catch-up", planted("opaque")), /binary or compressed, send them as plain JSON/);
+  assert.equal(notesOf("catch-up", planted("paper")), "");
+  assert.equal(notesOf("store", planted("opaque")), "");
 });
 
 test("a rejection that arrives just before a candidate wins is not classified as a granted vote", () => {
