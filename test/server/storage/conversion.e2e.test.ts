@@ -1,6 +1,6 @@
 // The conversion of a store from lmdb to SQLite, with real members of this version and of release 0.5.0.
 import assert from "node:assert/strict";
-import { globSync, readFileSync } from "node:fs";
+import { globSync, readFileSync, renameSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
 import type { open } from "../../../src/embedded/index.ts";
@@ -8,14 +8,15 @@ import { processesIn } from "../../embedded/processes.ts";
 import { buildRelease, buildToday } from "../../releases/programs.ts";
 import { skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
 import { keelson, post } from "../../releases/stored.ts";
-import { clientOf, read, write } from "../../support/cluster/auto-cluster.ts";
+import { clientOf, createAuto, leaderFirst, read, write } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { HANG_MS } from "../../support/cluster/delay-disk.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
-import { engineOf, hasOnlySqlite, storeFilesIn } from "../../support/cluster/store-engine.ts";
+import { converted, engineOf, hasOnlySqlite, storeFilesIn } from "../../support/cluster/store-engine.ts";
 import { eventually } from "../../support/eventually.ts";
 import { runInNamespaces, withoutNamespaces } from "../../support/namespaces.ts";
 import { ROOT } from "../../support/repository.ts";
+import { runProgram } from "../../support/run-program.ts";
 import { skipWithout } from "../../support/system-programs.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
@@ -53,6 +54,41 @@ async function restart(member: MemberProcess, checkout: string | undefined): Pro
 async function fill(member: MemberProcess, count: number, valueBytes: number): Promise<void> {
   await using client = clientOf(member);
   await Promise.all(Array.from({ length: count }, (_, at) => client.put(`key${at}`, "v".repeat(valueBytes))));
+}
+
+/** Writes new keys with etcdctl while `action` runs. Returns the keys that were acknowledged. */
+async function writeDuring(cluster: Cluster, action: (nextWrite: () => Promise<void>) => Promise<void>) {
+  const acknowledged: string[] = [];
+  let isOver = false;
+  async function writeKeys() {
+    for (let number = 0; !isOver; number++) {
+      const key = `load/${number}`;
+      const { status } = await runProgram("etcdctl", ["put", key, "v", `--endpoints=${cluster.endpoints}`]);
+      if (status === 0) acknowledged.push(key);
+    }
+  }
+  async function nextWrite() {
+    const before = acknowledged.length;
+    await eventually("another write is acknowledged", () => acknowledged.length > before);
+  }
+  const writing = writeKeys();
+  try {
+    await action(nextWrite);
+  } finally {
+    isOver = true;
+    await writing;
+  }
+  return acknowledged;
+}
+
+/** Restores rollback.db from the cluster's directory in place of the data of every member. They must be stopped. */
+function restoreAll({ members, directory }: Cluster, checkout: string): void {
+  for (const member of members) {
+    renameSync(path.join(member.dataDir, "member"), path.join(member.dataDir, "member.old"));
+    const names = ["name", "data-dir", "initial-cluster", "initial-advertise-peer-urls"];
+    const flags = [...names.map((name) => `--${name}=${member.flag(name)}`), "--initial-cluster-token=restored"];
+    keelson(["snapshot", "restore", "rollback.db", ...flags], { checkout, directory });
+  }
 }
 
 describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, async () => {
@@ -132,13 +168,45 @@ describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, asy
 
     const { directory } = cluster;
     keelson(["snapshot", "save", "rollback.db", `--data-dir=${member.dataDir}`], { checkout: ROOT, directory });
-    member.addFlags(`--data-dir=${path.join(directory, "restored")}`);
-    const flags = ["name", "data-dir", "initial-cluster", "initial-advertise-peer-urls"];
-    const words = ["snapshot", "restore", "rollback.db", ...flags.map((flag) => `--${flag}=${member.flag(flag)}`)];
-    keelson(words, { checkout: old, directory });
+    restoreAll(cluster, old);
     await restart(member, old);
     assert.equal(await read(member, "after"), "the conversion");
     assert.deepEqual(await hashOf(member), hash);
+  });
+
+  // This test follows docs/operate/upgrading.md.
+  test("a converted cluster returns to 0.5.0 without losing writes", { skip: skipWithout("etcdctl") }, async (t) => {
+    await using cluster = await createAuto({ checkout: old });
+    const { members, directory } = cluster;
+    await cluster.startMembers();
+    const acknowledged = await writeDuring(cluster, async (nextWrite) => {
+      for (const member of (await leaderFirst(cluster)).toReversed()) {
+        await nextWrite();
+        await restart(member, undefined);
+      }
+      for (const member of members) await converted(member);
+      const [leader, ...followers] = await leaderFirst(cluster);
+      for (const follower of followers) {
+        await nextWrite();
+        await follower.stop();
+      }
+      await leader.stop();
+      keelson(["snapshot", "save", "rollback.db", `--data-dir=${leader.dataDir}`], { checkout: ROOT, directory });
+    });
+    t.diagnostic(`${acknowledged.length} writes were acknowledged`);
+
+    restoreAll(cluster, old);
+    await Promise.all(members.map((member) => restart(member, old)));
+    for (const member of members) {
+      await write(member, "after the rollback");
+      await using client = clientOf(member);
+      const { kvs } = await client.get("load/", { prefix: true });
+      const stored = new Set(kvs.map(({ keyText }) => keyText));
+      assert.deepEqual(
+        acknowledged.filter((key) => !stored.has(key)),
+        [],
+      );
+    }
   });
 
   test("a member keeps serving from lmdb until the disk has space for the conversion", {
