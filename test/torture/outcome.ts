@@ -1,6 +1,7 @@
 // The final checks of a torture run: reads every member's store, waits for the watchers, and runs all checkers.
 import { setTimeout as delay } from "node:timers/promises";
 import type { Cluster } from "../support/cluster/cluster.ts";
+import { eventually } from "../support/eventually.ts";
 import { Channel } from "../support/wire/channel.ts";
 import { callRpc } from "../support/wire/rpcs.ts";
 import { earlyExpiries, wrongHolders } from "./lock-verdict.ts";
@@ -12,19 +13,37 @@ import type { Workload } from "./workload.ts";
 
 const CATCH_UP_MS = 20_000;
 const EXPIRY_MS = 30_000;
+const CHECKS_MAX = 10;
 
-/** Returns all violations of a run. The clients must already have stopped. */
+/**
+ * Returns all violations of a run. The clients must already have stopped, and the watchers must still be running.
+ *
+ * A write that timed out can still arrive, for example when TCP retransmits it after a network fault. The stores and
+ * watchers would then be compared at different revisions, so the check is repeated if a store changes in the meantime.
+ */
 export async function verdictOf(cluster: Cluster, workload: Workload): Promise<readonly string[]> {
-  const { load, locks, pairs, compactor, watchers, laggingWatchers } = workload;
   const forgotten = await leasesThatStay(cluster);
-  const ends = await Promise.all(cluster.members.map(({ clientUrl }) => contentsOf(clientUrl)));
+  const readStores = () => Promise.all(cluster.clientUrls.map(contentsOf));
+  for (let check = 0; check < CHECKS_MAX; check++) {
+    const before = await readStores();
+    const found = await violationsAt(before, workload);
+    // A long check blocks the peer proxies in this process, which can cause an election.
+    const after = await eventually("all members respond", readStores);
+    const isUnchanged = after.every(({ revision }, member) => revision === before[member]?.revision);
+    if (isUnchanged) return [...forgotten, ...found];
+  }
+  return [...forgotten, `the store changed during ${CHECKS_MAX} checks in a row, although the clients had stopped`];
+}
+
+/** Waits for the watchers to reach the members' final contents, and runs all checkers. */
+async function violationsAt(ends: readonly Contents[], workload: Workload): Promise<readonly string[]> {
+  const { load, locks, pairs, compactor, watchers, laggingWatchers } = workload;
   const last = Math.max(...ends.map(({ revision }) => revision));
   const late = await lateWatchers([...watchers, ...laggingWatchers], last);
   const log = watchers.map(({ events }) => events).sort((left, right) => right.length - left.length)[0] ?? [];
   const stores = ends.map(({ values }) => values);
   const evidence = { history: load.history, marks: load.marks, watchers: watchers.map(({ events }) => events), stores };
   return [
-    ...forgotten,
     ...late,
     ...violations(evidence),
     ...laggingWatchers.flatMap((lagging, index) =>
@@ -49,7 +68,7 @@ async function leasesThatStay(cluster: Cluster): Promise<readonly string[]> {
 }
 
 async function lateWatchers(watchers: readonly Watcher[], last: number): Promise<readonly string[]> {
-  const arrived = await Promise.all(watchers.map((watcher) => watcher.stopAt(last, CATCH_UP_MS)));
+  const arrived = await Promise.all(watchers.map((watcher) => watcher.catchUp(last, CATCH_UP_MS)));
   return arrived.flatMap((isThere, index) =>
     isThere ? [] : [`watcher ${index} stopped at revision ${watchers[index]?.revision} instead of ${last}`],
   );

@@ -148,10 +148,8 @@ async function tortureOn(
       violations,
       directory: cluster.directory,
     };
-  } catch (error) {
-    await workload.abort();
-    throw error;
   } finally {
+    await workload.abort();
     await cluster.stop({ keepDirectory: !isSound });
   }
 }

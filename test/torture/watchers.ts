@@ -59,15 +59,19 @@ export class Watcher {
     this.#ended = this.#run();
   }
 
-  /** Waits until the watcher has received `revision`, and stops it. Returns false on timeout. */
-  async stopAt(revision: number, timeoutMs: number): Promise<boolean> {
+  /** Waits until the watcher has received `revision`. It no longer pauses afterwards. Returns false on timeout. */
+  async catchUp(revision: number, timeoutMs: number): Promise<boolean> {
     const deadline = performance.now() + timeoutMs;
     this.#skipsPauses = true;
     while (this.revision < revision && performance.now() < deadline) await delay(20);
     await delay(100); // give unexpected extra events time to arrive
+    return this.revision >= revision;
+  }
+
+  async stop(): Promise<void> {
+    this.#skipsPauses = true;
     this.#stopped = true;
     await this.#ended;
-    return this.revision >= revision;
   }
 
   async #run(): Promise<void> {

@@ -62,11 +62,8 @@ export class Workload {
     await Promise.all([this.load, this.locks, this.pairs, this.compactor].map((one) => one.stop()));
   }
 
-  /** Stops the watchers, too. After a failed run they would keep the process alive. */
+  /** Stops the clients and the watchers, which would otherwise keep the process alive. */
   async abort(): Promise<void> {
-    await Promise.all([
-      this.stop(),
-      ...[...this.watchers, ...this.laggingWatchers].map((watcher) => watcher.stopAt(0, 0)),
-    ]);
+    await Promise.all([this.stop(), ...[...this.watchers, ...this.laggingWatchers].map((watcher) => watcher.stop())]);
   }
 }

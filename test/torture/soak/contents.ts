@@ -22,6 +22,11 @@ export class Contents {
     this.#onViolation = onViolation;
   }
 
+  /** The revision of the last applied event. */
+  get revision(): number {
+    return this.#revision;
+  }
+
   /** Applies the next event of the history. */
   apply({ revision, key, value }: SeenEvent): void {
     if (revision > this.#revision && this.#sum !== 0)
