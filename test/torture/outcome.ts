@@ -22,29 +22,47 @@ const CHECKS_MAX = 10;
  * watchers would then be compared at different revisions, so the check is repeated if a store changes in the meantime.
  */
 export async function verdictOf(cluster: Cluster, workload: Workload): Promise<readonly string[]> {
-  const forgotten = await leasesThatStay(cluster);
+  const watchers = [...workload.watchers, ...workload.laggingWatchers];
+  // A late write cannot explain these violations, so they are kept when the check is repeated.
+  const certain = [...(await leasesThatStay(cluster))];
   const readStores = () => Promise.all(cluster.clientUrls.map(contentsOf));
-  for (let check = 0; check < CHECKS_MAX; check++) {
-    const before = await readStores();
-    const found = await violationsAt(before, workload);
+  const observed = highestObservedRevision(workload);
+  let stores = await readStores();
+  certain.push(...staleReads(stores, observed));
+  for (let check = 1; ; check++) {
+    const last = Math.max(...stores.map(({ revision }) => revision));
+    certain.push(...(await lateWatchers(watchers, last)));
+    const found = violationsAt(stores, workload);
     // A long check blocks the peer proxies in this process, which can cause an election.
     const after = await eventually("all members respond", readStores);
-    const isUnchanged = after.every(({ revision }, member) => revision === before[member]?.revision);
-    if (isUnchanged) return [...forgotten, ...found];
+    certain.push(...staleReads(after, last));
+    const isUnchanged = after.every(({ revision }, member) => revision === stores[member]?.revision);
+    if (isUnchanged) return [...certain, ...found];
+    if (check === CHECKS_MAX) return [...certain, ...found, "the store kept changing after the clients had stopped"];
+    stores = after;
   }
-  return [...forgotten, `the store changed during ${CHECKS_MAX} checks in a row, although the clients had stopped`];
 }
 
-/** Waits for the watchers to reach the members' final contents, and runs all checkers. */
-async function violationsAt(ends: readonly Contents[], workload: Workload): Promise<readonly string[]> {
+function highestObservedRevision({ load, watchers }: Workload): number {
+  let highest = Math.max(...watchers.map(({ revision }) => revision));
+  for (const { returned } of load.history) highest = Math.max(highest, returned?.revision ?? 0);
+  return highest;
+}
+
+/** Reports the members that returned an older revision than `observed`, which was known before they were read. */
+function staleReads(stores: readonly Contents[], observed: number): readonly string[] {
+  return stores.flatMap(({ revision }, member) =>
+    revision < observed ? [`member ${member}: a read returned revision ${revision} after revision ${observed}`] : [],
+  );
+}
+
+/** Runs all checkers. The watchers must have reached the members' final contents. */
+function violationsAt(ends: readonly Contents[], workload: Workload): readonly string[] {
   const { load, locks, pairs, compactor, watchers, laggingWatchers } = workload;
-  const last = Math.max(...ends.map(({ revision }) => revision));
-  const late = await lateWatchers([...watchers, ...laggingWatchers], last);
   const log = watchers.map(({ events }) => events).sort((left, right) => right.length - left.length)[0] ?? [];
   const stores = ends.map(({ values }) => values);
   const evidence = { history: load.history, marks: load.marks, watchers: watchers.map(({ events }) => events), stores };
   return [
-    ...late,
     ...violations(evidence),
     ...laggingWatchers.flatMap((lagging, index) =>
       laggingWatcherViolations(lagging, log, compactor.asked).map((what) => `lagging watcher ${index}: ${what}`),

@@ -155,16 +155,18 @@ class Load {
       if (!(await Promise.race([stopped, late]))) this.#onViolation(`a call did not finish: ${program.doing}`);
     await this.#compactor.stop();
     await using client = new Client({ endpoints: this.#endpoints });
-    const { header } = await client.get("", { prefix: true });
+    const latest = await client.get("", { prefix: true });
+    const { header } = latest;
     const deadline = performance.now() + END_MS;
     while (this.#history.revision < header.revision && performance.now() < deadline) await delay(20);
     if (this.#history.revision < header.revision)
       this.#onViolation(`a watcher stopped at revision ${this.#history.revision} instead of ${header.revision}`);
     for (const watcher of this.#watchers) watcher.close();
     for (const what of this.#writes.lost()) this.#onViolation(what);
-    // A write that timed out may have been applied since the first read, so read at the revision of the last event.
     const expected = new Map(this.#contents.values);
-    const { kvs } = await client.get("", { prefix: true, revision: this.#contents.revision });
+    const { revision } = this.#contents;
+    // A write that timed out may have been applied since the read above.
+    const { kvs } = revision > header.revision ? await client.get("", { prefix: true, revision }) : latest;
     const stored = new Map(kvs.map(({ keyText, text }) => [keyText, text]));
     for (const [key, value] of expected)
       if (stored.get(key) !== value) this.#onViolation(`${key} is ${stored.get(key)}, should be ${value}`);
