@@ -5,6 +5,7 @@ import { Client } from "../../../src/client/index.ts";
 import { fetchText } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { waitUntilTrimmed } from "../../support/cluster/raft-log.ts";
 import { eventually } from "../../support/eventually.ts";
 import { postToGateway } from "../../support/wire/gateway.ts";
 
@@ -77,9 +78,12 @@ test("metrics report a disconnected peer and its snapshot transfer", async () =>
     async () => (await sum(others, "etcd_network_disconnected_peers_total")) >= 2,
   );
 
-  // The log keeps 5,000 entries for followers.
   await using client = new Client({ endpoints: others.map(({ clientUrl }) => clientUrl) });
+  await client.put("k", "missed");
+  const { raftIndex: missedIndex } = await client.maintenance.status();
+  // The log keeps 5,000 entries for followers.
   for (let round = 0; round < 12; round++) await Promise.all(Array.from({ length: 500 }, () => client.put("k", "v")));
+  await waitUntilTrimmed(others, missedIndex);
   const saves = "etcd_debugging_snap_save_total_duration_seconds_count";
   for (const member of others)
     await eventually("it has saved a snapshot", async () => (await sum([member], saves)) > 0);

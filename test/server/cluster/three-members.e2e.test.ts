@@ -4,6 +4,7 @@ import { cpSync, readFileSync, renameSync, rmSync } from "node:fs";
 import path from "node:path";
 import { after, before, test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
+import { fetchText } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { runKeelson } from "../../support/run-program.ts";
@@ -85,6 +86,10 @@ test("a fourth member joins by snapshot, leads a member that missed its addition
   }
   const fourth = await cluster.createJoiner("m4");
   const leader = cluster.member(await cluster.leader());
+  // Once the learner has been added, the leader retains its log for it.
+  await eventually("the leader has trimmed its log", async () =>
+    /^etcd_debugging_snap_save_total_duration_seconds_count [1-9]/m.test(await fetchText(leader, "/metrics")),
+  );
   const away = cluster.members.find((other) => other !== leader);
   await away?.kill();
   const { member } = await eventually("a learner is added", () =>

@@ -6,10 +6,10 @@ import { globSync, readFileSync, statSync } from "node:fs";
 import http2 from "node:http2";
 import path from "node:path";
 import { Client, op } from "../../../src/client/index.ts";
-import { type DataLayout, dataLayout, readIdentity } from "../../../src/server/identity/index.ts";
-import { readLog } from "../../../src/server/storage/read-only-files.ts";
+import { type DataLayout, dataLayout } from "../../../src/server/identity/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { readTrimmedIndex } from "../../support/cluster/raft-log.ts";
 import { eventually } from "../../support/eventually.ts";
 import { MIB, type PrivateVolume } from "../../support/private-volume.ts";
 
@@ -73,12 +73,6 @@ export class CheckedMember implements AsyncDisposable {
     return statSync(`${this.databaseFile}-wal`, { throwIfNoEntry: false })?.size ?? 0;
   }
 
-  /** Reads the index up to which the Raft log has been trimmed. This can throw while the member is writing. */
-  trimmedIndex(): number {
-    const log = readLog(this.layout, readIdentity(this.layout.identity) ?? assert.fail("the member has no identity"));
-    return "error" in log ? assert.fail(log.error) : (log.recovered.snapshot?.lastIncludedIndex ?? 0);
-  }
-
   /** Kills the member if it is running, starts it, and waits until it serves reads. */
   async restart(): Promise<void> {
     await this.process.kill();
@@ -128,7 +122,7 @@ export class CheckedMember implements AsyncDisposable {
     await eventually("the Raft log is trimmed", async () => {
       // The log retains 5,000 entries in addition to --snapshot-count.
       await Promise.all(Array.from({ length: 1000 }, () => this.put(16)));
-      return this.trimmedIndex() > raftIndex;
+      return readTrimmedIndex(this.layout) > raftIndex;
     });
   }
 

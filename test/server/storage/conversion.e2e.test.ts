@@ -1,6 +1,6 @@
 // The conversion of a store from lmdb to SQLite, with real members of this version and of release 0.5.0.
 import assert from "node:assert/strict";
-import { globSync, readFileSync, renameSync } from "node:fs";
+import { readFileSync, renameSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
 import type { open } from "../../../src/embedded/index.ts";
@@ -12,6 +12,7 @@ import { clientOf, createAuto, leaderFirst, read, write } from "../../support/cl
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { HANG_MS } from "../../support/cluster/delay-disk.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { waitUntilTrimmed } from "../../support/cluster/raft-log.ts";
 import { converted, engineOf, hasOnlySqlite, storeFilesIn } from "../../support/cluster/store-engine.ts";
 import { eventually } from "../../support/eventually.ts";
 import { runInNamespaces, withoutNamespaces } from "../../support/namespaces.ts";
@@ -100,9 +101,10 @@ describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, asy
     const [member, other] = [cluster.member(0), cluster.member(1)];
     await member.stop();
     await write(other, "key0");
+    await using otherClient = clientOf(other);
+    const { raftIndex: missedIndex } = await otherClient.maintenance.status();
     await fill(other, 100, 100_000);
-    for (const running of cluster.members.slice(1))
-      await eventually("the log is compacted", () => globSync("**/*.snap", { cwd: running.dataDir }).length > 0);
+    await waitUntilTrimmed(cluster.members.slice(1), missedIndex);
     await restart(member, undefined);
     await member.logs("installed a snapshot from the leader");
     await using client = clientOf(member);

@@ -1,6 +1,7 @@
 // Power losses that discard every write that a real member has not synced.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { readTrimmedIndex } from "../../support/cluster/raft-log.ts";
 import { eventually } from "../../support/eventually.ts";
 import { MIB, PrivateVolume, withoutVolumes as skip } from "../../support/private-volume.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -76,7 +77,7 @@ for (const { disk, leftBytes, isReadOnly } of RESTARTS)
     await member.restart();
     await member.process.kill();
     assert.equal(member.process.log.includes("only serves reads"), isReadOnly);
-    if (isReadOnly) assert.ok(member.trimmedIndex() > raftIndex, "the restart has trimmed the log");
+    if (isReadOnly) assert.ok(readTrimmedIndex(member.layout) > raftIndex, "the restart has trimmed the log");
 
     volume.losePower();
     volume.free();
