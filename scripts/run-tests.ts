@@ -4,7 +4,7 @@
 //
 // Words select the files whose path contains one of them. Without --tier, words select from every tier, and no words
 // mean the quick tier. The quick tier runs first. The other tiers run together, to overlap CPU work with waiting.
-// --gate leaves out the suites that are too slow for the CI gate, and lists them.
+// --gate leaves out the suites that are too slow for the CI gate, and lists them if the others pass.
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
@@ -45,7 +45,8 @@ for (const isQuick of [true, false]) {
   const jobs = jobsOf(files, { mayShare: isQuick });
   if (!(await runTier(jobs, { tier, cwd: root, slowest: Number(values.slowest) }))) process.exitCode = 1;
 }
-if (leftOut.length > 0) {
+// After a failure, the output must end with the failed tests, because CI systems may show only its last lines.
+if (leftOut.length > 0 && process.exitCode !== 1) {
   console.log("The gate left out these files. To run one, use `npm test -- FILE`:");
   for (const file of leftOut) console.log(`  ${file}`);
 }

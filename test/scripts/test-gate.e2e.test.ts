@@ -41,17 +41,26 @@ test("the CI gate includes a new test file in any folder", () => {
   }
 });
 
-function runGate(...words: string[]) {
-  const options = { cwd: ROOT, env: { NODE_TEST_CONTEXT: undefined } };
+function runGate(words: string[], env = {}) {
+  const options = { cwd: ROOT, env: { NODE_TEST_CONTEXT: undefined, ...env } };
   return runProgram(process.execPath, ["scripts/run-tests.ts", "--gate", ...words], options);
 }
 
 test("the CI gate lists the files that it excludes, and fails if it runs nothing", async () => {
-  const { status, stdout } = await runGate("support/eventually", "test/package");
+  const { status, stdout } = await runGate(["support/eventually", "test/package"]);
   assert.equal(status, 0, stdout);
   assert.match(stdout, /tier passed .*files: 1,.*\nThe gate left out .*\n {2}test\/package\.e2e\.test\.ts\n$/);
 
-  const empty = await runGate("test/package");
+  const empty = await runGate(["test/package"]);
   assert.equal(empty.status, 1);
   assert.match(empty.stderr, /leaves out every selected file/);
+});
+
+test("the output of a failed CI gate ends with the failed tests", async () => {
+  // NODE_TEST_CONTEXT is set in the processes of the tests, but not in the runner.
+  const crashTests = encodeURIComponent("if (process.env.NODE_TEST_CONTEXT) process.exit(1)");
+  const env = { NODE_OPTIONS: `--import=data:text/javascript,${crashTests}` };
+  const { status, stdout } = await runGate(["support/eventually", "test/package"], env);
+  assert.equal(status, 1, stdout);
+  assert.match(stdout, /\nFAILED:\n(?: {2}.*\n)+\w+ tier FAILED .*\n$/);
 });
