@@ -129,7 +129,7 @@ export class MaintenanceCalls {
   }
 
   async *#snapshotOnce(signal: AbortSignal | undefined): AsyncGenerator<SnapshotResponse, void, undefined> {
-    const stream = await this.#connection.answers(Maintenance.method.snapshot, {}, { signal });
+    const stream = await this.#connection.answers(Maintenance.method.snapshot, {}, { signal, isDownload: true });
     yield* responsesOf(stream, signal);
   }
 }

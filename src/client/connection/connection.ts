@@ -72,10 +72,11 @@ export interface CallOptions extends Cancellable, QueueOptions {
 
 export type RequestOptions = CallOptions & Pick<Request, "onUnknown" | "isBackground">;
 
-/** `Connection.duplex` describes these options. */
+/** `Connection.duplex` and `Connection.answers` describe these options. */
 interface StreamOptions extends Omit<CallOptions, "kind"> {
   readonly owesAnswer?: boolean | undefined;
   readonly bypass?: boolean | undefined;
+  readonly isDownload?: boolean | undefined;
 }
 
 /**
@@ -337,11 +338,14 @@ export class Connection {
     return { stream, endpoint: link };
   }
 
-  /** @internal Sends a server-streaming request to the current member, and returns the stream of responses. */
+  /**
+   * @internal Sends a server-streaming request to the current member, and returns the stream of responses. Set
+   * `isDownload` if the stream cannot resume on another member. It then survives a short pause of the current member.
+   */
   async answers<I extends DescMessage, O extends DescMessage>(
     method: DescMethodServerStreaming<I, O>,
     request: MessageInitShape<I>,
-    options: Pick<CallOptions, "signal" | "metadata" | "requireLeader"> = {},
+    options: Pick<StreamOptions, "signal" | "metadata" | "requireLeader" | "isDownload"> = {},
   ): Promise<CallStream<MessageShape<I>, MessageShape<O>>> {
     const { stream } = await this.#stream(method, { requireLeader: false, ...options });
     stream.end(create(method.input, request));
@@ -398,7 +402,7 @@ export class Connection {
 
   async #stream<I extends DescMessage, O extends DescMessage>(
     method: DescMethodBiDiStreaming<I, O> | DescMethodServerStreaming<I, O>,
-    { owesAnswer = false, bypass: useSecondConnection = false, ...options }: StreamOptions,
+    { owesAnswer = false, isDownload = false, bypass: useSecondConnection = false, ...options }: StreamOptions,
   ): Promise<{ readonly stream: CallStream<MessageShape<I>, MessageShape<O>>; readonly link: MemberLink }> {
     const metadata = (await this.#signIn?.metadata(options)) ?? options.metadata;
     // Opening a stream sends only headers, so it has no message and counts as a read.
@@ -411,7 +415,7 @@ export class Connection {
     return await openStream(members, { ...request, isUrgent: owesAnswer }, (link) => {
       const headers = headersOf({ ...request, endpoint: link.endpoint });
       environment?.sending(link.channel.socket, request.path);
-      const open = (listener: ResponseListener) => link.channel.stream(headers, listener, { owesAnswer });
+      const open = (listener: ResponseListener) => link.channel.stream(headers, listener, { owesAnswer, isDownload });
       return { stream: new CallStream(codec, open, this.#streamFailures), link };
     });
   }

@@ -32,9 +32,10 @@ export interface ChannelOptions extends LivenessOptions, Background {
 /**
  * What an HTTP/2 stream is used for. A "movable call" is a call that is safe to retry on another member. When the
  * server is silent, movable calls and long-lived streams fail immediately so that they can be retried. A plain "call"
- * keeps waiting until its deadline, because its response may still arrive.
+ * keeps waiting until its deadline, because its response may still arrive. A "download" is a stream that cannot resume
+ * on another member, such as a backup. It has no deadline, so it keeps waiting for DOWNLOAD_GRACE_MS.
  */
-type StreamKind = "call" | "movable call" | "stream";
+type StreamKind = "call" | "movable call" | "stream" | "download";
 
 interface OpenStream {
   readonly stream: ClientStream;
@@ -61,6 +62,8 @@ const PROOF_LASTS_MS = 5000;
 const QUIET_MS_MAX = 1000;
 /** How long a closing connection may take to flush its output and receive the responses to its last requests. */
 const CLOSE_TIMEOUT_MS = 500;
+/** How long a download waits for a silent server to resume. This equals etcdctl's default keepalive timeout. */
+const DOWNLOAD_GRACE_MS = 6000;
 
 export class Channel {
   /** Called when a stream has ended, and another can be opened in its place. */
@@ -184,14 +187,15 @@ export class Channel {
   }
 
   /**
-   * Opens a streaming RPC. Set `owesAnswer` if the server must respond as promptly as to a unary call. Requires
-   * `canOpen`.
+   * Opens a streaming RPC. Set `owesAnswer` if the server must respond as promptly as to a unary call, or
+   * `isDownload` if the stream cannot resume on another member. Requires `canOpen`.
    */
   stream(
     headers: Uint8Array,
     listener: ResponseListener,
-    { owesAnswer }: { readonly owesAnswer: boolean },
+    { owesAnswer, isDownload }: { readonly owesAnswer: boolean; readonly isDownload?: boolean },
   ): ClientStream {
+    if (isDownload) return this.#open(headers, listener, "download");
     return this.#open(headers, listener, owesAnswer ? "movable call" : "stream");
   }
 
@@ -262,9 +266,9 @@ export class Channel {
     assert(this.#connection.canOpen, "a stream is opened within the server's limit");
     const stream = this.#connection.open(headers, listener);
     if (this.#streams.size === 0) this.#keepProcessAlive();
-    if (kind !== "stream") this.#calls++;
+    if (isCall(kind)) this.#calls++;
     // Calls and the first stream expect prompt "answers". Further streams are given more time to "start".
-    const isAdditionalStream = kind === "stream" && this.#streams.size > 0;
+    const isAdditionalStream = !isCall(kind) && this.#streams.size > 0;
     this.#expect(isAdditionalStream ? "start" : "answers");
     this.#streams.set(stream.id, { stream, kind, openedAt: RealDate.now() });
     return stream;
@@ -273,7 +277,7 @@ export class Channel {
   #streamClosed(stream: ClientStream): void {
     const closed = this.#streams.delete(stream.id);
     assert(closed !== undefined, "a stream is closed once");
-    if (closed.kind !== "stream") {
+    if (isCall(closed.kind)) {
       this.#calls--;
       // A complete response proves that the connection was alive when the call was sent.
       if (stream.remoteEnded) this.#aliveAt = closed.openedAt;
@@ -394,6 +398,31 @@ export class Channel {
     this.#endProof();
     if (wasOpen) this.#options.failed(error);
     // Fail everything that can be retried elsewhere. A plain call waits for as long as its response may still arrive.
-    for (const { stream, kind } of this.#streams.values()) if (kind !== "call") stream.abandon();
+    for (const { stream, kind } of this.#streams.values()) {
+      const keepsWaiting = kind === "call" || (kind === "download" && this.#isSilent);
+      if (!keepsWaiting) stream.abandon();
+    }
+    this.#monitorDownloads();
   }
+
+  /**
+   * Replaces the liveness check after the server has been declared silent. Fails the downloads if nothing arrives for a
+   * whole grace period. The pings are needed because a healthy server sends no data while the application isn't reading.
+   */
+  #monitorDownloads(): void {
+    const downloads = [...this.#streams.values()].filter(({ kind }) => kind === "download");
+    if (downloads.length === 0) return;
+    if (!this.#connection.isPingPending && this.#liveness.takePing(performance.now(), this.#owed)) this.#ping();
+    const lastReceivedAt = this.#receivedAt;
+    const check = (): void => {
+      const hasResponded = !this.#connection.isPingPending || this.#receivedAt !== lastReceivedAt;
+      if (hasResponded) return this.#monitorDownloads();
+      for (const { stream } of downloads) stream.abandon();
+    };
+    this.#livenessTimer = setTimeout(() => setImmediate(check), DOWNLOAD_GRACE_MS).unref();
+  }
+}
+
+function isCall(kind: StreamKind): boolean {
+  return kind === "call" || kind === "movable call";
 }

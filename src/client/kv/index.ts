@@ -76,7 +76,7 @@ export async function* rangeChunks(
   request: MessageInitShape<typeof RangeRequestSchema>,
   signal: AbortSignal,
 ): AsyncGenerator<RangeResponse, void, undefined> {
-  const stream = await connection.answers(KV.method.rangeStream, request, { signal });
+  const stream = await connection.answers(KV.method.rangeStream, request, { signal, isDownload: true });
   for await (const { rangeResponse } of responsesOf(stream, signal))
     if (rangeResponse !== undefined) yield rangeResponse;
 }
