@@ -13,7 +13,9 @@ const SLOW_LINK_RATE = "2mbit";
 /** The slow backup reads 32 KiB at this interval. */
 const SLOW_READ_MS = 250;
 const PORT_SCAN_MS = 500;
-const TIMEOUT = "--command-timeout=120s";
+/** The load saturates the machine, so even connecting can take longer than the default timeouts allow. */
+const TIMEOUT_MS = 120_000;
+const TIMEOUT_FLAGS = [`--dial-timeout=${TIMEOUT_MS}ms`, `--command-timeout=${TIMEOUT_MS}ms`];
 
 export interface Scene {
   readonly site: Site;
@@ -41,14 +43,15 @@ async function defragment({ site }: Scene): Promise<string> {
 
 /** At full speed, the load writes a volume within seconds, so even a fast task may run out of space. */
 async function maintain(pod: Pod, command: readonly string[], noSpace: RegExp): Promise<string> {
-  const { status, stderr } = await runKeelson([...command, TIMEOUT, `--endpoints=${pod.clientUrl}`]);
+  const { status, stderr } = await runKeelson([...command, ...TIMEOUT_FLAGS, `--endpoints=${pod.clientUrl}`]);
   if (status === 0) return "finished";
   assert.match(stderr, noSpace);
   return "aborted";
 }
 
 async function slowBackup({ site, written }: Scene): Promise<string> {
-  await using client = new Client(site.random.pick(site.pods).clientUrl);
+  const endpoints = [site.random.pick(site.pods).clientUrl];
+  await using client = new Client({ endpoints, dialTimeoutMs: TIMEOUT_MS, requestTimeoutMs: TIMEOUT_MS });
   let isSlow = true;
   const download = async (): Promise<string> => {
     for await (const _ of client.maintenance.snapshot()) if (isSlow) await delay(SLOW_READ_MS);
