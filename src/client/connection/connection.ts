@@ -345,7 +345,7 @@ export class Connection {
   async answers<I extends DescMessage, O extends DescMessage>(
     method: DescMethodServerStreaming<I, O>,
     request: MessageInitShape<I>,
-    options: Pick<StreamOptions, "signal" | "metadata" | "requireLeader" | "isDownload"> = {},
+    options: Pick<CallOptions, "signal" | "metadata" | "requireLeader"> & { readonly isDownload?: boolean } = {},
   ): Promise<CallStream<MessageShape<I>, MessageShape<O>>> {
     const { stream } = await this.#stream(method, { requireLeader: false, ...options });
     stream.end(create(method.input, request));

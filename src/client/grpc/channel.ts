@@ -33,7 +33,7 @@ export interface ChannelOptions extends LivenessOptions, Background {
  * What an HTTP/2 stream is used for. A "movable call" is a call that is safe to retry on another member. When the
  * server is silent, movable calls and long-lived streams fail immediately so that they can be retried. A plain "call"
  * keeps waiting until its deadline, because its response may still arrive. A "download" is a stream that cannot resume
- * on another member, such as a backup. It has no deadline, so it keeps waiting for DOWNLOAD_GRACE_MS.
+ * on another member, such as a backup. It fails only if the server stays silent for another DOWNLOAD_GRACE_MS.
  */
 type StreamKind = "call" | "movable call" | "stream" | "download";
 
@@ -62,7 +62,7 @@ const PROOF_LASTS_MS = 5000;
 const QUIET_MS_MAX = 1000;
 /** How long a closing connection may take to flush its output and receive the responses to its last requests. */
 const CLOSE_TIMEOUT_MS = 500;
-/** How long a download waits for a silent server to resume. This equals etcdctl's default keepalive timeout. */
+/** How long a download waits for a silent server to respond again. This equals etcdctl's default keepalive timeout. */
 const DOWNLOAD_GRACE_MS = 6000;
 
 export class Channel {
@@ -406,8 +406,9 @@ export class Channel {
   }
 
   /**
-   * Replaces the liveness check after the server has been declared silent. Fails the downloads if nothing arrives for a
-   * whole grace period. The pings are needed because a healthy server sends no data while the application isn't reading.
+   * Replaces the liveness check after the server has been declared silent. Fails the downloads if a ping is
+   * unacknowledged and nothing arrives for a whole grace period. The pings are needed because a healthy server sends no
+   * data while the application is not reading.
    */
   #monitorDownloads(): void {
     const downloads = [...this.#streams.values()].filter(({ kind }) => kind === "download");
@@ -415,8 +416,8 @@ export class Channel {
     if (!this.#connection.isPingPending && this.#liveness.takePing(performance.now(), this.#owed)) this.#ping();
     const lastReceivedAt = this.#receivedAt;
     const check = (): void => {
-      const hasResponded = !this.#connection.isPingPending || this.#receivedAt !== lastReceivedAt;
-      if (hasResponded) return this.#monitorDownloads();
+      const mayBeAlive = !this.#connection.isPingPending || this.#receivedAt !== lastReceivedAt;
+      if (mayBeAlive) return this.#monitorDownloads();
       for (const { stream } of downloads) stream.abandon();
     };
     this.#livenessTimer = setTimeout(() => setImmediate(check), DOWNLOAD_GRACE_MS).unref();

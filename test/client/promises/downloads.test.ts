@@ -7,6 +7,8 @@ import { assertTime, type Program, type Stage, testOnStage } from "./stage.ts";
 
 /** The default `dialKeepAliveTimeMs` plus `dialKeepAliveTimeoutMs`. */
 const FAILOVER_MS = 800;
+/** The time to detect a hung member if no call is waiting for a response. */
+const STREAM_FAILOVER_MS = 8000;
 const GRACE_MS = 6000;
 const LOST = { code: "unavailable", message: "the connection was lost" };
 const RANGE = { key: Buffer.from("k/"), rangeEnd: Buffer.from("k0") };
@@ -58,6 +60,14 @@ testOnStage(
   },
   { size: 3 },
 );
+
+testOnStage("a backup fails if the member hangs during the transfer", async (stage) => {
+  const { client } = await prepare(stage);
+  const backup = client.maintenance.snapshot();
+  await backup.next();
+  pauseMember(stage, 100_000);
+  assertTime(await stage.timeOf(assert.rejects(collect(backup), LOST)), STREAM_FAILOVER_MS + GRACE_MS);
+});
 
 testOnStage("a backup fails if the member resumes and then hangs", async (stage) => {
   const { client } = await prepare(stage);

@@ -63,9 +63,9 @@ async function streamedRange(
     if (last?.header === undefined) throw new CommandFailure("the stream ended before its last chunk");
     return { ...last, kvs: chunks.flatMap(({ kvs }) => kvs) };
   } catch (error) {
-    throw signal.aborted
-      ? new CommandFailure("context deadline exceeded; a large range needs a longer --command-timeout")
-      : error;
+    if (!signal.aborted) throw error;
+    const causes = "a large range needs a longer --command-timeout, or the member is not responding";
+    throw new CommandFailure(`context deadline exceeded; ${causes}`);
   }
 }
 
