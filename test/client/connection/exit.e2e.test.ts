@@ -19,7 +19,9 @@ test("close() followed by process.exit() removes the keys of waiters", async () 
   await using client = new Client(served.address);
   await client.lock("name");
   await run(`
-    const client = new Client("${served.address}");
+    // If the client failed over during a pause of the member, close() might have no connection to use.
+    const timeouts = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000, dialKeepAliveTimeMs: 60_000 };
+    const client = new Client({ endpoints: ["${served.address}"], ...timeouts });
     for (let waiter = 0; waiter < 100; waiter++) client.lock("name", { ttlSeconds: 900 });
     while ((await client.get("name/", { prefix: true })).count <= 100);
     await client.put("settled", "");

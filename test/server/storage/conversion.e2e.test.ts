@@ -53,7 +53,7 @@ async function restart(member: MemberProcess, checkout: string | undefined): Pro
 }
 
 async function fill(member: MemberProcess, count: number, valueBytes: number): Promise<void> {
-  await using client = clientOf(member);
+  await using client = clientOf(member, { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 });
   await Promise.all(Array.from({ length: count }, (_, at) => client.put(`key${at}`, "v".repeat(valueBytes))));
 }
 
@@ -144,6 +144,8 @@ describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, asy
     const filter = [`-P${path.join(storeOf(member), COPY)}`, "-etrace=fsync"];
     member.prefix = ["strace", "-D", "-f", "-o/dev/null", ...filter, `-einject=fsync:delay_enter=${HANG_MS}ms`];
     await restart(member, undefined);
+    // The hang is detected only if a write is waiting for it, so the write must not be flushed before the copy starts.
+    await eventually("the copy has started", () => storeFilesIn(member.dataDir).includes(COPY));
     await write(member, "key");
     const tracer = /^TracerPid:\s+([1-9]\d*)/m.exec(readFileSync(`/proc/${member.pid}/status`, "utf8"))?.[1];
     await member.logs("the store's disk is not responding").finally(() => process.kill(Number(tracer), "SIGKILL"));

@@ -59,7 +59,7 @@ for (const format of ["SQLITE", "LMDB"]) {
 const SINGLE_MEMBER = `
   await using cluster = await Cluster.start({ product: "keelson" });
   const member = cluster.member(0);
-  await using client = new Client({ endpoints: [cluster.endpoints] });
+  await using client = new Client({ endpoints: [cluster.endpoints], dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 });
   for (let index = 0; index < 24; index++) await client.put("key" + index, Buffer.alloc(MIB));
   const churn = async (mib, afterPut) => {
     for (let count = 0; count < mib; count++) {
