@@ -5,11 +5,11 @@ import { appendFileSync, globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { splitEquivalents } from "../test/mutations/equivalent-mutants.ts";
-import { inParallel } from "../test/mutations/hunt.ts";
 import { type OperatorMutant, operatorMutants } from "../test/mutations/operator-mutants.ts";
 import type { Patch } from "../test/mutations/planted-bug.ts";
 import { firstDifference, runBlock, traceHashes } from "../test/mutations/seed-block.ts";
 import { isKilledByTests } from "../test/mutations/tests-against-patches.ts";
+import { inParallel } from "../test/support/in-parallel.ts";
 
 const HELP = `Runs the tests and the simulator against operator mutants of src/raft.
 

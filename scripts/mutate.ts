@@ -5,9 +5,10 @@ import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { SYSTEM_NAMES } from "../src/lab/systems/index.ts";
 import { controls, openBugs, plantedBugs } from "../test/mutations/catalogue/index.ts";
-import { type Hunt, huntAll, inParallel, type Verdict, verdictsOf } from "../test/mutations/hunt.ts";
+import { type Hunt, huntAll, type Verdict, verdictsOf } from "../test/mutations/hunt.ts";
 import { isHeldBack, type PlantedBug, type System } from "../test/mutations/planted-bug.ts";
 import { runBlock } from "../test/mutations/seed-block.ts";
+import { inParallel } from "../test/support/in-parallel.ts";
 
 const HELP = `Injects bugs into the source at load time, and counts the seeds until the simulator detects them.
 

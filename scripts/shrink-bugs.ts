@@ -15,9 +15,9 @@ import { formatScenarioFile } from "../src/lab/simulator/scenario-file/index.ts"
 import { hasScenarios } from "../src/lab/systems/index.ts";
 import type { ShrinkTask, ShrinkWorkerResult } from "../test/lab/simulator/replay/shrink-worker.ts";
 import { plantedBugs } from "../test/mutations/catalogue/index.ts";
-import { inParallel } from "../test/mutations/hunt.ts";
 import type { PlantedBug } from "../test/mutations/planted-bug.ts";
 import { seedsOf } from "../test/mutations/seed-block.ts";
+import { inParallel } from "../test/support/in-parallel.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

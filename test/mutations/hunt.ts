@@ -1,4 +1,5 @@
 // Searches for injected bugs with ordinary random seeds, and computes detection statistics.
+import { inParallel } from "../support/in-parallel.ts";
 import { plantedBugs } from "./catalogue/index.ts";
 import type { PlantedBug } from "./planted-bug.ts";
 import { type BlockResult, runBlock } from "./seed-block.ts";
@@ -57,19 +58,6 @@ function verdictOf(bug: PlantedBug, results: readonly BlockResult[]): Verdict {
     oracles: tally(finds.map(({ oracle }) => oracle)),
     rules: tally(finds.map(({ rule }) => rule)),
   };
-}
-
-/** Calls `act` for each item in order, at most `jobs` at a time. Rejects with the first error. */
-export async function inParallel<Item>(
-  jobs: number,
-  items: readonly Item[],
-  act: (item: Item) => Promise<void>,
-): Promise<void> {
-  const waiting = items[Symbol.iterator]();
-  const work = async () => {
-    for (const item of waiting) await act(item);
-  };
-  await Promise.all(Array.from({ length: jobs }, work));
 }
 
 function medianOf(values: readonly number[]): number {

@@ -1,15 +1,14 @@
 // A single-member cluster for the tests of disk faults. It records the writes that it has acknowledged.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { once } from "node:events";
 import { globSync, readFileSync, statSync } from "node:fs";
-import http2 from "node:http2";
 import path from "node:path";
 import { Client, op } from "../../../src/client/index.ts";
 import { type DataLayout, dataLayout } from "../../../src/server/identity/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { readTrimmedIndex } from "../../support/cluster/raft-log.ts";
+import { stallBackup } from "../../support/cluster/stall-backup.ts";
 import { eventually } from "../../support/eventually.ts";
 import { MIB, type PrivateVolume } from "../../support/private-volume.ts";
 
@@ -134,21 +133,8 @@ export class CheckedMember implements AsyncDisposable {
     }
   }
 
-  /**
-   * Starts a backup and never reads it, so that commits stay in SQLite's WAL. The store must hold a few MiB. The member
-   * cancels the backup after a minute.
-   */
-  async stallBackup(): Promise<{ cancel(): void }> {
-    const session = http2.connect(this.process.clientUrl).on("error", () => undefined);
-    void this.process.ended().then(() => session.destroy());
-    const request = session.request({
-      ":method": "POST",
-      ":path": "/etcdserverpb.Maintenance/Snapshot",
-      "content-type": "application/grpc",
-    });
-    request.on("error", () => undefined).end(Buffer.alloc(5)); // an empty gRPC message
-    await once(request, "readable");
-    return { cancel: () => session.destroy() };
+  stallBackup(): Promise<{ cancel(): void }> {
+    return stallBackup(this.process);
   }
 
   /** Leaves at least `bytes` of new data in SQLite's WAL. */
