@@ -7,7 +7,7 @@ import { checkOut, skipWithout } from "../test/releases/releases.ts";
 import { ROOT } from "../test/support/repository.ts";
 import { fail } from "./command-line.ts";
 
-export const PREVIOUS_RELEASE = { version: "0.5.0", commit: "a7c46200" } as const;
+export const PREVIOUS_RELEASE = { version: "0.6.0", commit: "6a7e1b27" } as const;
 
 /**
  * Checks out and bundles the release, so that its startup time is representative. Returns the directory. The release

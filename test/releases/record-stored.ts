@@ -16,7 +16,10 @@ import {
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { StateFile } from "../../src/course/replica/state-file.ts";
+import { dataLayout } from "../../src/server/identity/index.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
+import { readTrimmedIndex } from "../support/cluster/raft-log.ts";
+import { stallBackup } from "../support/cluster/stall-backup.ts";
 import { eventually } from "../support/eventually.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { recordExport } from "./record-export.ts";
@@ -83,6 +86,7 @@ export async function recordStoredFiles(release: Release, checkout: string): Pro
       remainingLeaseSeconds: await recordLeaseTimes(place),
       repairs: await recordRepairs(place),
     }),
+    ...(version >= 7 && { sqliteWal: await recordSqliteWal(place, version) }),
   };
   if (version >= 6) await replaceBootIds(place);
   if (has("src/course/steps")) recordSteps(place);
@@ -119,11 +123,7 @@ async function recordMembers(place: Place, version: number): Promise<Pick<Answer
   const root = await rootOf(alone);
   if (hasDeadlines) await post(alone, expiringPut(KEY_LEASES.inLog), root);
   if (version >= 6) leases.push(...(await writeVersion6(alone, "inLog", { checkout, rootToken: root })));
-  const { revision } = await post(alone, READ_ALL, root);
-  const store: Exchange[] = [];
-  for (const request of questions(Number(revision), leases, hasAuth)) {
-    store.push({ ...request, response: await post(alone, request, root) });
-  }
+  const store = await readStore(alone, leases, root);
   const signed = hasAuth ? await signIn(alone, "reader") : undefined;
   const user = hasAuth ? [`--user=root:${PASSWORDS.root}`] : [];
   keelson(["snapshot", "save", "backup.db", `--endpoints=${alone.clientUrl}`, ...user], place);
@@ -147,6 +147,42 @@ async function recordMembers(place: Place, version: number): Promise<Pick<Answer
   renameSync(path.join(directory, "second"), path.join(directory, "joined"));
   rmSync(path.join(directory, "first"), { recursive: true });
   return { store, ...(signed !== undefined && jwt !== undefined && { tokens: { signed, jwt } }) };
+}
+
+/** Kills a member whose writes have been trimmed from the Raft log, but have not reached the database file. */
+async function recordSqliteWal({ checkout, directory }: Place, version: number): Promise<readonly Exchange[]> {
+  const member = await memberOn("sqlite-wal", { directory, flags: [...identityFlags("first"), "--snapshot-count=20"] });
+  member.checkout = checkout;
+  member.start();
+  await member.logs(`cluster version ${version}`);
+  // A backup prevents checkpoints, but stalls only if the store is large enough.
+  const padding = { key: base64("padding"), value: base64("x".repeat(1_000_000)) };
+  for (let count = 0; count < 4; count++) await post(member, { path: "kv/put", request: padding });
+  await post(member, { path: "kv/deleterange", request: { key: padding.key } });
+  await stallBackup(member);
+  for (const request of writes()) await post(member, request);
+  const { raftIndex } = await post(member, { path: "maintenance/status", request: {} });
+  await eventually("the writes are trimmed from the Raft log", async () => {
+    await forceSnapshot(member);
+    return readTrimmedIndex(dataLayout({ dataDir: member.dataDir, walDir: undefined })) > Number(raftIndex);
+  });
+  const store = await readStore(member, LEASES, undefined);
+  await member.kill();
+  return store;
+}
+
+/** Reads the whole store. `rootToken` is undefined if authentication is disabled. */
+async function readStore(
+  member: MemberProcess,
+  leases: readonly string[],
+  rootToken: string | undefined,
+): Promise<readonly Exchange[]> {
+  const { revision } = await post(member, READ_ALL, rootToken);
+  const store: Exchange[] = [];
+  for (const request of questions(Number(revision), leases, rootToken !== undefined)) {
+    store.push({ ...request, response: await post(member, request, rootToken) });
+  }
+  return store;
 }
 
 /** Appends entries that change nothing, until a snapshot has replaced the start of the log. */

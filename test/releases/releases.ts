@@ -6,11 +6,11 @@ import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 /** The commits of the releases, oldest first. README.md explains how to add one. */
-export const RELEASES = ["d036a0c", "915ba75", "59485f49", "756280a2", "fd19d06f", "a7c46200"] as const;
+export const RELEASES = ["d036a0c", "915ba75", "59485f49", "756280a2", "fd19d06f", "a7c46200", "6a7e1b27"] as const;
 
 export type Release = (typeof RELEASES)[number];
 
-/** The newest cluster version of each release. Version 3 added users, 5 key deadlines, and 6 atomic increments. */
+/** The newest cluster version of each release. Version 3 added users, 5 key deadlines, 6 increments, and 7 SQLite. */
 export const CLUSTER_VERSIONS: Readonly<Record<Release, number>> = {
   d036a0c: 1,
   "915ba75": 3,
@@ -18,6 +18,7 @@ export const CLUSTER_VERSIONS: Readonly<Record<Release, number>> = {
   "756280a2": 5,
   fd19d06f: 6,
   a7c46200: 6,
+  "6a7e1b27": 7,
 };
 
 export const FIXTURES = path.join(ROOT, "test", "fixtures", "releases");

@@ -2,7 +2,7 @@
 // each release's own code (record-stored.ts).
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, globSync, readFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, readFileSync, rmSync } from "node:fs";
 import path from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { Client } from "../../src/client/index.ts";
@@ -69,7 +69,7 @@ for (const release of RELEASES) {
     const directory = temporaryDirectory();
     execFileSync("tar", ["-xzf", fixtureOf(release, "stored.tar.gz"), "-C", directory]);
     const answers: Answers = JSON.parse(readFileSync(path.join(directory, "answers.json"), "utf8"));
-    const { store, tokens, barredLeases, remainingLeaseSeconds, repairs, exported } = answers;
+    const { store, tokens, barredLeases, remainingLeaseSeconds, repairs, exported, sqliteWal } = answers;
     const run = (...words: readonly string[]): string => keelson(words, { checkout: ROOT, directory });
 
     const start = async (t: TestContext, name: string, flags: readonly string[]): Promise<MemberProcess> => {
@@ -124,6 +124,28 @@ for (const release of RELEASES) {
       run("snapshot", "restore", "backup.db", "--data-dir=from-backup", ...identityFlags("first"));
       await assertIntact(await start(t, "from-backup", identityFlags("first")));
     });
+
+    if (sqliteWal !== undefined) {
+      cpSync(path.join(directory, "sqlite-wal"), path.join(directory, "lost-wal"), { recursive: true });
+      test("writes that exist only in SQLite's WAL are recovered, and survive another crash", async (t) => {
+        const member = await start(t, "sqlite-wal", identityFlags("first"));
+        await member.ready();
+        await assertAnswers(member, sqliteWal);
+        await member.kill();
+        member.start();
+        await member.ready();
+        await assertAnswers(member, sqliteWal);
+      });
+
+      test("the same directory is rejected without SQLite's WAL", async (t) => {
+        for (const file of globSync(path.join(directory, "lost-wal/member/store/*/*-wal"))) rmSync(file);
+        const member = await start(t, "lost-wal", identityFlags("first"));
+        member.reportsExit = false;
+        await assert.rejects(member.ready(), /exited/);
+        await member.ended();
+        assert.match(member.log, /the store is at entry \d+ of the log, but had been durable at \d+/);
+      });
+    }
 
     if (exported !== undefined) {
       test("an export file is imported in full, and exporting the keys again produces the same file", async (t) => {

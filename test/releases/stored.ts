@@ -3,6 +3,7 @@
 //   alone/, joined/, restored/     data directories: after a crash, of the second member of two, and restored but never started
 //   forked/, repaired/             data directories since 0.4.0: with a diverged log, and after three replacements (record-repairs.ts)
 //   lease-times/                   an embedded directory with a lease that has used part of its TTL, since 0.4.0
+//   sqlite-wal/                    a data directory whose keys exist only in SQLite's WAL, since 0.6.0
 //   backup.db                      the backup of `alone`
 //   export.jsonl                   the output of `keelson export`, since 0.5.0 (record-export.ts)
 //   answers.json                   the expected results, as the release reported them (`Answers`)
@@ -46,6 +47,8 @@ export interface Answers {
   readonly repairs?: RepairAnswers;
   /** The keys in `export.jsonl`, as `listKeyBytes` read them from the exported database. */
   readonly exported?: readonly string[];
+  /** Everything in the store of `sqlite-wal`. */
+  readonly sqliteWal?: readonly Exchange[];
 }
 
 export interface RepairAnswers {

@@ -42,6 +42,7 @@ const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
   "756280a2": ["grant", "spares"].map((field) => `keelson Lock.acquire(parameter 2).${field} is gone`),
   fd19d06f: [],
   a7c46200: [],
+  "6a7e1b27": [],
 };
 
 const today = declarationsOf(ROOT);

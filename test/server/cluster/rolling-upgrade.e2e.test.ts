@@ -220,6 +220,8 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   await late.stop();
   late.checkout = old;
   late.start();
+  const canRollBack = CLUSTER_VERSIONS[release] === NEWEST_VERSION;
+  if (canRollBack) return await late.ready();
   assert.equal(await late.ended(), 2);
   assert.match(late.log, /says format version 3/);
   late.checkout = undefined;
