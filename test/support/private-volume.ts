@@ -50,7 +50,10 @@ export class PrivateVolume implements AsyncDisposable {
 
   /** Creates a file that takes all free space except for `leftBytes`. */
   fill(leftBytes: number): void {
-    this.#run(`fallocate -l ${this.freeBytes - leftBytes} volume/filler`);
+    const allocate = `fallocate -l ${this.freeBytes - leftBytes} volume/filler`;
+    // The file's metadata also needs blocks, so the last blocks cannot be allocated in one step.
+    const exhaust = `${allocate} 2>&1 || cat /dev/zero 2>&1 >>volume/filler || [ $(stat -f -c %a volume) = 0 ]`;
+    this.#run(leftBytes === 0 ? exhaust : allocate);
   }
 
   /** Undoes `fill`. */

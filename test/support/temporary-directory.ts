@@ -11,14 +11,18 @@ const directories: string[] = [];
  * directories stay for inspection.
  */
 export function temporaryDirectory(prefix = "keelson-"): string {
-  if (directories.length === 0) process.once("exit", removeAll);
+  if (directories.length === 0) process.once("exit", removeAfterSuccess);
   const directory = realpathSync(mkdtempSync(path.join(tmpdir(), prefix)));
   directories.push(directory);
   return directory;
 }
 
-function removeAll(exitCode: number): void {
-  if (exitCode !== 0) return;
+function removeAfterSuccess(exitCode: number): void {
+  if (exitCode === 0) removeTemporaryDirectories();
+}
+
+/** Removes this process's directories now, for a command whose failure leaves nothing to inspect. */
+export function removeTemporaryDirectories(): void {
   // The retries are for a child process that is still exiting, and writing.
   for (const directory of directories) rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
 }

@@ -1,0 +1,6 @@
+// The rows of both tables.
+import { CLIENT_ROWS } from "./client/rows.ts";
+import { MEMBER_ROWS } from "./members/rows.ts";
+import type { Row } from "./row.ts";
+
+export const ROWS: readonly Row[] = [...MEMBER_ROWS, ...CLIENT_ROWS];
