@@ -6,7 +6,7 @@ import { CorruptionError, StorageError } from "../../wal/index.ts";
 import { sizeOf } from "../directories.ts";
 import { isOutOfSpace } from "../out-of-space.ts";
 import { storageError } from "../storage-errors.ts";
-import { walBytes } from "./wal-file.ts";
+import { walFileBytes } from "./wal-file.ts";
 
 export const SQLITE_BUSY = "database is locked";
 export const SQLITE_NOTADB = "file is not a database";
@@ -73,7 +73,7 @@ function writeProbe(path: string): void {
   const descriptor = openSync(probe, "w", 0o600);
   try {
     rmSync(probe);
-    const start = Math.max(sizeOf(path), walBytes(path));
+    const start = Math.max(sizeOf(path), walFileBytes(path));
     const zeros = new Uint8Array(PROBE_BYTES);
     for (let written = 0; written < PROBE_BYTES; )
       written += writeSync(descriptor, zeros, written, PROBE_BYTES - written, start + written);

@@ -3,7 +3,7 @@
 //
 // SQLite appends a transaction to its write-ahead log (WAL), and a checkpoint later copies the pages into the database.
 // Here, a checkpoint follows every transaction, and empties the WAL. A member commits in large batches, so this costs
-// little, and the WAL is normally empty.
+// little, and the WAL is normally empty. Its file keeps a small allocation (wal-file.ts).
 //
 // The exception is a view of an older state, which needs the old pages of the database. SQLite could then copy only a
 // part of the WAL, and would not sync that part. So transactions accumulate in the WAL until such views are closed.
@@ -18,7 +18,7 @@ import { connectReader, connectWritable } from "./connections.ts";
 import { openError, readError, writeError } from "./sqlite-errors.ts";
 import { SqliteReader } from "./sqlite-reader.ts";
 import { SqliteWriter } from "./sqlite-writer.ts";
-import { walBytes } from "./wal-file.ts";
+import { KEPT_WAL_BYTES, preallocateWal, walFileBytes } from "./wal-file.ts";
 
 /** Once the writer has connected, only a checkpoint can find a lock taken, and it must not wait for the main reader. */
 const CONNECT_WRITER = "SELECT 1 FROM sqlite_schema; PRAGMA busy_timeout = 0;";
@@ -45,7 +45,7 @@ export class SqliteFile implements StoreFile {
   /** The connection of a closed view. The next view reuses it, and so needs no new file descriptors. */
   private idleReader: SqliteReader | undefined;
   private isWalEmpty = true;
-  /** The size of the WAL after the last transaction, if views have prevented its checkpoint. */
+  /** The growth of the WAL file up to the last transaction, if views have prevented its checkpoint. */
   private retainedWalBytes = 0;
   /** The size of the database file, which grows only during a checkpoint. */
   private fileBytes: number;
@@ -64,12 +64,13 @@ export class SqliteFile implements StoreFile {
       this.reader.begin();
       this.reader.verifyFreeList();
       this.fileBytes = this.reader.totalBytes();
+      preallocateWal(path);
       this.writer = new SqliteWriter(path);
     } catch (error) {
       database?.close();
       throw openError(path, error);
     }
-    this.connected = this.writer.open(CONNECT_WRITER);
+    this.connected = this.writer.open(CONNECT_WRITER, { hasWal: true });
     this.lastTask = this.connected.catch(() => undefined);
   }
 
@@ -156,16 +157,18 @@ export class SqliteFile implements StoreFile {
 
   /**
    * Empties the WAL, unless a view is pinned. A reader that is active during the first pass uses the WAL, so SQLite
-   * copies the pages, but cannot truncate the file. In the second pass, the renewed readers use only the database.
+   * copies the pages, but cannot empty the WAL. In the second pass, the renewed readers use only the database.
    */
   private async checkpoint(): Promise<void> {
     for (let pass = 0; pass < 2; pass++) {
       const hasPinnedView = [...this.views].some(({ isPinned }) => isPinned);
-      this.retainedWalBytes = hasPinnedView ? walBytes(this.path) : 0;
+      this.retainedWalBytes = hasPinnedView ? Math.max(0, walFileBytes(this.path) - KEPT_WAL_BYTES) : 0;
       if (this.isWalEmpty || hasPinnedView) return;
       this.renewReaders();
       if ((await this.writer.checkpoint()) === "blocked") continue;
       this.isWalEmpty = true;
+      // No reader may still hold a lock on the WAL. SQLite would then append the next transaction to the old frames,
+      // instead of writing a new header, and a crash would lose that transaction.
       this.renewReaders();
       this.fileBytes = this.reader.totalBytes();
     }

@@ -9,7 +9,7 @@ import { openError, readError } from "./sqlite-errors.ts";
 import { SqliteFile } from "./sqlite-file.ts";
 import { SqliteReader } from "./sqlite-reader.ts";
 import { SqliteWriter } from "./sqlite-writer.ts";
-import { rewriteWal, WAL_SUFFIX, walBytes } from "./wal-file.ts";
+import { rewriteWal, WAL_SUFFIX, walFileBytes } from "./wal-file.ts";
 
 export const SQLITE: FileFormat = {
   name: "sqlite",
@@ -72,7 +72,7 @@ function build(path: string): FileBuilder {
 
 /** Checkpoints the WAL, which frees its space. If the checkpoint would not fit, it only makes the WAL durable. */
 function recover(path: string): void {
-  if (walBytes(path) === 0) return;
+  if (walFileBytes(path) === 0) return;
   const mayFit = checkpointBytesOf(path) <= freeBytes(dirname(path));
   const hasCheckpointed = mayFit && tryCheckpoint(path);
   if (!hasCheckpointed) rewriteWal(path);

@@ -5,6 +5,7 @@ import { TABLES, type Write } from "../../mvcc/index.ts";
 import { WRITE_SETTINGS, writableUri } from "./connections.ts";
 import { loadSqlite } from "./load-sqlite.ts";
 import { writeError } from "./sqlite-errors.ts";
+import { KEPT_WAL_BYTES, WAL_HEADER_BYTES, WAL_SUFFIX } from "./wal-file.ts";
 import { packWrites, runWriter, type WriterRequest, type WriterResponse } from "./writer-program.ts";
 
 /** By default, V8 reserves 512 MiB for the code of each thread, which aborts the process under `ulimit -d` or `-v`. */
@@ -30,9 +31,10 @@ export class SqliteWriter {
     this.worker.unref();
   }
 
-  /** Connects to the existing file, and runs `sql`. */
-  async open(sql: string): Promise<void> {
-    await this.send({ type: "open", uri: writableUri(this.path), sql: WRITE_SETTINGS + sql, tables: TABLES });
+  /** Connects to the existing file, and runs `sql`. Only a file with `hasWal` can be checkpointed. */
+  async open(sql: string, { hasWal = false } = {}): Promise<void> {
+    const walPath = hasWal ? this.path + WAL_SUFFIX : undefined;
+    await this.send({ type: "open", uri: writableUri(this.path), sql: WRITE_SETTINGS + sql, tables: TABLES, walPath });
   }
 
   /** Writes the commits as one transaction, and syncs it. */
@@ -47,7 +49,11 @@ export class SqliteWriter {
 
   /** Copies the WAL into the database, syncs the database, and empties the WAL unless a reader is using it. */
   async checkpoint(): Promise<"complete" | "blocked"> {
-    const { isBlocked } = await this.send({ type: "checkpoint" });
+    const { isBlocked } = await this.send({
+      type: "checkpoint",
+      headerBytes: WAL_HEADER_BYTES,
+      keptBytes: KEPT_WAL_BYTES,
+    });
     return isBlocked ? "blocked" : "complete";
   }
 

@@ -10,12 +10,24 @@ interface PackedWrites {
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
 
+/** The sizes of the WAL's header, and of the file of an empty WAL. */
+interface WalSizes {
+  readonly headerBytes: number;
+  readonly keptBytes: number;
+}
+
 export type WriterRequest =
-  | { readonly type: "open"; readonly uri: string; readonly sql: string; readonly tables: readonly string[] }
+  | {
+      readonly type: "open";
+      readonly uri: string;
+      readonly sql: string;
+      readonly tables: readonly string[];
+      readonly walPath: string | undefined;
+    }
   | ({ readonly type: "commit" } & PackedWrites)
   /** Runs SQL statements, and discards their results. */
   | { readonly type: "execute"; readonly sql: string }
-  | { readonly type: "checkpoint" }
+  | ({ readonly type: "checkpoint" } & WalSizes)
   | { readonly type: "close" };
 
 export interface WriterResponse {
@@ -60,7 +72,10 @@ export function packWrites(commits: readonly (readonly Write[])[]): PackedWrites
 export function runWriter({ DatabaseSync }: typeof Sqlite): void {
   type Statements = Readonly<Record<"put" | "remove", Sqlite.StatementSync>>;
   const { parentPort } = process.getBuiltinModule("node:worker_threads");
+  const fs = process.getBuiltinModule("node:fs");
   let database: Sqlite.DatabaseSync;
+  /** It stays open, because the path of a deleted store may be reused for another store. */
+  let walDescriptor: number | undefined;
   let statements: readonly Statements[] = [];
 
   parentPort?.on("message", (request: WriterRequest) => {
@@ -77,6 +92,7 @@ export function runWriter({ DatabaseSync }: typeof Sqlite): void {
         database = new DatabaseSync(request.uri);
         database.exec(request.sql);
         statements = request.tables.map(prepare);
+        if (request.walPath !== undefined) walDescriptor = fs.openSync(request.walPath, "r+");
         return {};
       case "commit":
         commit(request);
@@ -85,9 +101,10 @@ export function runWriter({ DatabaseSync }: typeof Sqlite): void {
         database.exec(request.sql);
         return {};
       case "checkpoint":
-        return checkpoint();
+        return checkpoint(request);
       case "close":
         database.close();
+        if (walDescriptor !== undefined) fs.closeSync(walDescriptor);
         return {};
     }
   }
@@ -116,8 +133,15 @@ export function runWriter({ DatabaseSync }: typeof Sqlite): void {
     bytes.buffer.transfer(0); // frees the memory now, because this thread rarely collects garbage
   }
 
-  function checkpoint(): WriterResponse {
-    const result = database.prepare("PRAGMA wal_checkpoint(TRUNCATE)").get();
-    return { isBlocked: result?.["busy"] !== 0 };
+  /** Unlike SQLite's TRUNCATE mode, this empties the WAL without freeing all of its blocks. See wal-file.ts. */
+  function checkpoint({ headerBytes, keptBytes }: WalSizes): WriterResponse {
+    if (walDescriptor === undefined) throw new Error("the file was opened without a WAL");
+    const result = database.prepare("PRAGMA wal_checkpoint(RESTART)").get();
+    if (result?.["busy"] !== 0) return { isBlocked: true };
+    fs.writeSync(walDescriptor, new Uint8Array(headerBytes), 0, headerBytes, 0);
+    // Sync before truncating, or a power failure could leave the old header with only the first of its transactions.
+    fs.fdatasyncSync(walDescriptor);
+    if (fs.fstatSync(walDescriptor).size > keptBytes) fs.ftruncateSync(walDescriptor, keptBytes);
+    return { isBlocked: false };
   }
 }
