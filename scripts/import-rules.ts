@@ -10,6 +10,7 @@ const PLATFORM = [
   "platform/pki",
   "platform/package",
   "platform/terminal",
+  "platform/threads",
 ];
 const STORAGE = ["db/mvcc", "db/wal", "db/auth"];
 const TRACES = ["lab/checker", "lab/trace"];
@@ -28,6 +29,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "platform/pki": ["base"],
   "platform/package": [],
   "platform/terminal": ["base"],
+  "platform/threads": [],
 
   "protocol/etcd": ["base"],
   "protocol/http2": ["base"],
@@ -37,8 +39,17 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "db/auth": ["base", "db/mvcc"],
   "db/replica": ["base", "raft", ...STORAGE],
   "db/join": ["base", "db/replica"],
-  "db/adapters": ["base", "platform/files", "platform/dns", "raft", "db/mvcc", "db/wal", "db/replica"],
-  "db/api": ["base", "protocol/etcd", "protocol/http2", "db/mvcc", "db/auth"],
+  "db/adapters": [
+    "base",
+    "platform/files",
+    "platform/dns",
+    "platform/threads",
+    "raft",
+    "db/mvcc",
+    "db/wal",
+    "db/replica",
+  ],
+  "db/api": ["base", "platform/threads", "protocol/etcd", "protocol/http2", "db/mvcc", "db/auth"],
   "db/member": ["base", "protocol/etcd", ...STORAGE, "db/replica", "db/join", "db/api"],
 
   server: [
@@ -103,7 +114,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "lab/campaign": ["base", "lab/rules", "lab/shards", "lab/simulator"],
   "lab/systems": ["lab/campaign", "lab/simulator", "lab/full", "lab/join"],
 
-  testing: ["base", "client", "embedded", "lab/trace", "lab/engine"],
+  testing: ["base", "platform/threads", "client", "embedded", "lab/trace", "lab/engine"],
 
   course: [
     "base",

@@ -20,6 +20,7 @@ import { DirectoryWatch } from "./directory-watch.ts";
 import type { Owner } from "./owner.ts";
 import { compareCluster } from "./recorded-cluster.ts";
 import type { MemberSockets } from "./sockets.ts";
+import { leaveDirectoryOnDeno } from "./working-directory.ts";
 
 /**
  * How long the shutdown waits for the locks of an exited application to be released. The wait is limited because the
@@ -43,6 +44,7 @@ export async function serve(launch: Launch, host: Host): Promise<number> {
   preloadBcrypt(); // loads the library now, because a deployment may delete this package while the member runs
   try {
     const { config: loaded, warnings } = loadConfig([...launch.flags, `--data-dir=${realpathSync(launch.dir)}`], {});
+    leaveDirectoryOnDeno(launch.flags);
     const config = embeddedConfig(loaded, launch, host.sockets);
     if (launch.restoreFrom !== undefined) await restore(launch.restoreFrom, config, host.owner);
     return await run(config, warnings, {

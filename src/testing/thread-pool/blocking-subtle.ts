@@ -1,7 +1,8 @@
 // Calls `crypto.subtle` synchronously. Node has no synchronous API, so a worker makes the call while this thread
 // blocks.
-import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
+import { MessageChannel, type MessagePort, receiveMessageOnPort } from "node:worker_threads";
 import { outsideSimulation } from "../../lab/engine/index.ts";
+import { startThread } from "../../platform/threads/index.ts";
 
 interface Thread {
   readonly port: MessagePort;
@@ -29,7 +30,7 @@ const PROGRAM = `
 let thread: Thread | undefined;
 
 export function callSubtle(method: string, args: readonly unknown[]): unknown {
-  thread ??= outsideSimulation(startThread);
+  thread ??= outsideSimulation(connectThread);
   const { port, isAnswered } = thread;
   Atomics.store(isAnswered, 0, 0);
   port.postMessage({ method, args });
@@ -47,11 +48,10 @@ export function callSubtle(method: string, args: readonly unknown[]): unknown {
   throw typeof answer.code === "string" ? Object.assign(answer.error, { code: answer.code }) : answer.error;
 }
 
-function startThread(): Thread {
+function connectThread(): Thread {
   const { port1, port2 } = new MessageChannel();
   const isAnswered = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   // Without the flags and the environment, the thread loads none of the test's loaders.
-  const options = { eval: true, execArgv: [], env: {}, transferList: [port2] };
-  new Worker(PROGRAM, { ...options, workerData: { port: port2, isAnswered } }).unref();
+  startThread(PROGRAM, { env: {}, transferList: [port2], workerData: { port: port2, isAnswered } }).unref();
   return { port: port1, isAnswered };
 }

@@ -1,6 +1,7 @@
 // A SQLite connection on a worker thread. It keeps writes and syncs off the event loop.
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import { assert, messageOf } from "../../../base/index.ts";
+import { startThread } from "../../../platform/threads/index.ts";
 import { TABLES, type Write } from "../../mvcc/index.ts";
 import { WRITE_SETTINGS, writableUri } from "./connections.ts";
 import { loadSqlite } from "./load-sqlite.ts";
@@ -24,7 +25,7 @@ export class SqliteWriter {
   constructor(path: string) {
     this.path = path;
     const program = `(${runWriter})((${loadSqlite})())`;
-    this.worker = new Worker(program, { eval: true, execArgv: [], env: {}, resourceLimits: RESOURCE_LIMITS });
+    this.worker = startThread(program, { env: {}, resourceLimits: RESOURCE_LIMITS });
     this.worker.on("message", (response: WriterResponse) => this.respond?.(response));
     this.worker.on("error", (error) => this.recordExit(`the writer thread has failed: ${messageOf(error)}`));
     this.worker.on("exit", () => this.recordExit("the writer thread has exited"));

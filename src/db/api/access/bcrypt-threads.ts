@@ -7,8 +7,9 @@ import { once } from "node:events";
 import { createRequire } from "node:module";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import type * as bcrypt from "@node-rs/bcrypt";
+import { startThread } from "../../../platform/threads/index.ts";
 import { Semaphore } from "../semaphore.ts";
 import type { PasswordHasher } from "./passwords.ts";
 
@@ -96,12 +97,7 @@ export class BcryptThreads implements PasswordHasher {
     const idle = this.idle.pop();
     if (idle === undefined) {
       const library = fileURLToPath(import.meta.resolve("@node-rs/bcrypt"));
-      return new Worker(WORKER_SOURCE, {
-        eval: true,
-        execArgv: [],
-        workerData: library,
-        resourceLimits: RESOURCE_LIMITS,
-      });
+      return startThread(WORKER_SOURCE, { workerData: library, resourceLimits: RESOURCE_LIMITS });
     }
     clearTimeout(idle.exitTimer);
     idle.worker.ref();
