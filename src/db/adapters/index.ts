@@ -28,7 +28,7 @@ export {
 } from "./store/address-space.ts";
 export { requireSpaceForCopy } from "./store/copy-rows.ts";
 export { DiskEngine, type DiskEngineOptions } from "./store/disk-engine.ts";
-export { EngineDirectory } from "./store/engine-directory.ts";
+export { EngineDirectory, removeEngines } from "./store/engine-directory.ts";
 export { OpenViews } from "./store/open-views.ts";
 export type { EngineSizes } from "./store/store-file.ts";
 export { monotonicMs, systemClock } from "./system-clock.ts";

@@ -10,6 +10,12 @@ import type { Engine } from "../mvcc/index.ts";
 export interface Engines {
   /** The names of all engines, in any order, including those that a crash left incomplete. */
   list(): readonly string[];
+  /** Whether a listed engine still has its database file. If the method is absent, it always has. */
+  hasDatabase?(name: string): boolean;
+  /** Deletes the unfinished copies of a closed engine, and the engine itself if it is a partly received snapshot. */
+  removeUnfinished?(name: string): void;
+  /** Reports that an open engine is intact, so that older copies of its file can be deleted. */
+  markVerified?(name: string): void;
   /**
    * Opens an engine, or creates an empty one. An engine must not be opened twice. A new engine's existence is durable
    * before its first commit is.

@@ -3,5 +3,6 @@
 export type { DiskOperation, DiskReader } from "./disk.ts";
 export { CorruptionError, ForeignLogError, IncompatibleError, StorageError } from "./errors.ts";
 export type { Identity } from "./file-header.ts";
+export { isLogFile, isTemporaryLogFile } from "./file-names.ts";
 export type { Recovered } from "./recovery.ts";
 export { type Batch, type OpenedWal, Wal, type WalOptions, type Work } from "./wal.ts";

@@ -6,6 +6,7 @@ import type { Entry, HardState, Snapshot } from "../../raft/index.ts";
 import type { DiskOperation, DiskReader } from "./disk.ts";
 import { CorruptionError } from "./errors.ts";
 import type { Identity } from "./file-header.ts";
+import { isTemporaryLogFile } from "./file-names.ts";
 import type { SnapshotPlace } from "./items.ts";
 import type { LogPosition } from "./log-position.ts";
 import { Replay } from "./replay.ts";
@@ -228,7 +229,7 @@ export function cleanUp(
     const number = numberOfSegment(name);
     if (number !== undefined) return number < firstSegment;
     const isObsoleteSnapshot = placeOfSnapshot(name) !== undefined && !kept.has(name);
-    return name.endsWith(".new") || isObsoleteSnapshot;
+    return isTemporaryLogFile(name) || isObsoleteSnapshot;
   });
   if (removed.length === 0) return [];
   return [...removed.map((name) => ({ type: "remove" as const, name })), { type: "sync-directory" }];

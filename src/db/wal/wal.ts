@@ -20,6 +20,7 @@ import type { Entry, HardState, LogIndex, Snapshot } from "../../raft/index.ts";
 import type { DiskOperation, DiskReader } from "./disk.ts";
 import { StorageError } from "./errors.ts";
 import type { Identity } from "./file-header.ts";
+import { SPARE_FILE } from "./file-names.ts";
 import type { Item, SnapshotPlace } from "./items.ts";
 import { LogPosition } from "./log-position.ts";
 import { encodeRecord } from "./record.ts";
@@ -28,7 +29,6 @@ import { beginSegment, type SegmentEnd, segmentName } from "./segment.ts";
 import { snapshotName, temporaryNameOf, writeSnapshotFile } from "./snapshot-file.ts";
 import { SyncedMark } from "./synced-mark.ts";
 
-const SPARE_FILE = "spare.new";
 const DEFAULT_SEGMENT_BYTES = 16 * 1024 * 1024;
 
 export interface WalOptions {

@@ -4,16 +4,14 @@
 // Keelson's files are created next to etcd's, under different names. Writing the identity file commits the import:
 // after an earlier crash, the next startup repeats the import. Once that file exists, etcd's files are obsolete, and
 // are moved out of the way (retire-etcd.ts).
-import { existsSync, readdirSync, rmSync } from "node:fs";
-import path from "node:path";
+import { existsSync, readdirSync, rmdirSync } from "node:fs";
 import { messageOf } from "../../base/index.ts";
-import { CLOCK_NOTE, deriveClusterId, idText } from "../../db/member/index.ts";
+import { deriveClusterId, idText } from "../../db/member/index.ts";
 import { RESERVE_MIB } from "../../db/mvcc/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import {
   type DataLayout,
-  isData,
   type MemberIdentity,
   MemberRecord,
   readIdentity,
@@ -32,8 +30,8 @@ import {
   isEtcdRunning,
   WAL_DIR_ADVICE,
 } from "./etcd-member.ts";
-import { fillDirectory } from "./restore.ts";
-import { etcdSegments, isEtcdWalFile } from "./restore-etcd-log.ts";
+import { fillDirectory, removeRestoredFiles } from "./restore.ts";
+import { etcdSegments } from "./restore-etcd-log.ts";
 import { blockEtcd, hasEtcdFiles, retireEtcdFiles, unblockEtcd } from "./retire-etcd.ts";
 
 const WRITTEN_BY_ETCD =
@@ -140,9 +138,7 @@ function hasEtcdWritten(layout: DataLayout): boolean {
 }
 
 /** Removes the files of a failed or interrupted import. */
-function removePartialImport({ member, store, wal }: DataLayout): void {
-  rmSync(path.join(member, CLOCK_NOTE), { force: true });
-  rmSync(store, { recursive: true, force: true });
-  for (const name of readdirSync(wal))
-    if (isData(name) && !isEtcdWalFile(name)) rmSync(path.join(wal, name), { recursive: true });
+function removePartialImport(layout: DataLayout): void {
+  removeRestoredFiles(layout);
+  if (existsSync(layout.store) && readdirSync(layout.store).length === 0) rmdirSync(layout.store);
 }

@@ -7,7 +7,7 @@ import path from "node:path";
 import { pino } from "pino";
 import { AssertionError, messageOf, runAllSteps } from "../../base/index.ts";
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
-import { type DiskEngine, EngineDirectory, NodeDisk, replaceFile } from "../../db/adapters/index.ts";
+import { type DiskEngine, EngineDirectory, NodeDisk, removeEngines, replaceFile } from "../../db/adapters/index.ts";
 import { restoreUsers } from "../../db/auth/index.ts";
 import { CLOCK_NOTE, restoredClockNote } from "../../db/member/index.ts";
 import {
@@ -22,13 +22,12 @@ import {
   timeIn,
 } from "../../db/mvcc/index.ts";
 import { beginRestoredLog, FIRST_ENGINE, openingStore, StoreTooLargeError } from "../../db/replica/index.ts";
-import { Wal } from "../../db/wal/index.ts";
+import { isLogFile, Wal } from "../../db/wal/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import {
   type DataLayout,
   dataLayout,
-  isData,
   lockData,
   type MemberIdentity,
   MemberRecord,
@@ -107,9 +106,9 @@ async function restore(backup: RestoreSource, config: ServerConfig, options: Res
   const layout = dataLayout(config);
   const markerFile = path.join(layout.member, UNFINISHED_FILE);
   const discard = (): void => {
-    for (const directory of [layout.store, layout.wal]) emptyDirectory(directory);
+    removeRestoredFiles(layout);
     removeMigrationNote(layout);
-    for (const file of [path.join(layout.member, CLOCK_NOTE), markerFile]) rmSync(file, { force: true });
+    rmSync(markerFile, { force: true });
   };
   const lock = await lockData(layout);
   try {
@@ -177,7 +176,7 @@ interface FillOptions {
 
 /**
  * Creates the store, and then the log that refers to it. Rejects with ENOSPC if they would not fit. After any failure,
- * the caller must delete the files.
+ * the caller must call `removeRestoredFiles`.
  */
 export async function fillDirectory(
   layout: DataLayout,
@@ -279,11 +278,11 @@ function openEtcdStore(directory: string): RestoreSource {
   return { ...etcd.backup, hash: hashOf(etcd.backup), etcd };
 }
 
-/** Deletes the data in a directory, but not the directory itself, which may be a mount point. */
-function emptyDirectory(directory: string): void {
-  if (!existsSync(directory)) return;
-  for (const name of readdirSync(directory).filter(isData))
-    rmSync(path.join(directory, name), { recursive: true, force: true });
+/** Deletes the files that `fillDirectory` creates. It keeps other files, and the directories, which may be mount points. */
+export function removeRestoredFiles({ member, store, wal }: DataLayout): void {
+  rmSync(path.join(member, CLOCK_NOTE), { force: true });
+  removeEngines(store);
+  if (existsSync(wal)) for (const name of readdirSync(wal).filter(isLogFile)) rmSync(path.join(wal, name));
 }
 
 function cannotRestore(file: string, reason: string): ServerConfigError {

@@ -1,6 +1,7 @@
 // The storage adapters of a server: the log and the store in real files.
 import { DiskShell, EngineDirectory, NodeDisk, OpenViews, replaceFile } from "../../db/adapters/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
+import { isEngineName } from "../../db/replica/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
 import { processHost } from "../process-host.ts";
 import type { StorageAdapters } from "./data-files.ts";
@@ -26,7 +27,7 @@ export function nodeStorage(onCommit: (seconds: number) => void, log: Pick<Event
     },
     openEngines(directory, options) {
       const views = new OpenViews(({ message }) => log.warn({ reason: message }, TRANSFERS_ABORTED));
-      return new EngineDirectory(directory, { ...options, onCommit, views });
+      return new EngineDirectory(directory, { ...options, ownsName: isEngineName, onCommit, views });
     },
     requireFreeSpace,
     replaceFile,

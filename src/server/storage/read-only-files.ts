@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { EngineDirectory, NodeDisk } from "../../db/adapters/index.ts";
+import { isEngineName } from "../../db/replica/index.ts";
 import { CorruptionError, type Recovered, Wal } from "../../db/wal/index.ts";
 import type { DataLayout, MemberIdentity } from "../identity/index.ts";
 
@@ -26,7 +27,7 @@ export function readLog(
 }
 
 export function readStores({ store }: DataLayout, identity: MemberIdentity): EngineDirectory {
-  return new EngineDirectory(store, { identity, isReadOnly: true, onFailure: () => undefined });
+  return new EngineDirectory(store, { identity, ownsName: isEngineName, isReadOnly: true, onFailure: () => undefined });
 }
 
 /** See NoteFiles. */

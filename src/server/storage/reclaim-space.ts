@@ -1,7 +1,7 @@
 // Reclaims space on the nearly full disk of a stopped member, without losing data. It frees the pages of a failed
 // commit, the spare log segment, and the log entries that the store already contains.
 import { randomBytes } from "node:crypto";
-import { existsSync, globSync, rmSync, truncateSync } from "node:fs";
+import { existsSync, readdirSync, rmSync, truncateSync } from "node:fs";
 import path from "node:path";
 import { isSystemError, messageOf, runAllSteps } from "../../base/index.ts";
 import { freeBytes, NodeDisk } from "../../db/adapters/index.ts";
@@ -12,6 +12,7 @@ import {
   CorruptionError,
   type DiskOperation,
   IncompatibleError,
+  isTemporaryLogFile,
   StorageError,
   Wal,
   type Work,
@@ -65,7 +66,8 @@ export function reducedSegmentBytes({ wal }: DataLayout): number | undefined {
 
 /** Deletes temporary files, and trims the store and the log. Returns the free bytes that the unapplied entries need. */
 async function trim(layout: DataLayout, identity: MemberIdentity, resources: AsyncDisposableStack): Promise<number> {
-  for (const file of globSync("*.new", { cwd: layout.wal })) rmSync(path.join(layout.wal, file));
+  const names = existsSync(layout.wal) ? readdirSync(layout.wal) : [];
+  for (const file of names.filter(isTemporaryLogFile)) rmSync(path.join(layout.wal, file));
   const engines = resources.adopt(readStores(layout, identity), (stores) => stores.close());
   // After a failed sync, the store can show a commit that is not on the disk. Trimming the log up to it would lose
   // data.
@@ -84,6 +86,7 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
   const opened = runAllSteps(
     recoveringStore({ recovered, engines, firstMembers: identity.firstMembers, capacityBytes }),
   );
+  engines.removeOldGenerations(opened.engine);
   if (isTight) truncatePadding(layout.wal, wal, repairs);
   const doesCopyFit = !isTight || freeBytes(layout.wal) >= wal.tail.bytes + MIB;
   await disk.perform(doesCopyFit ? repairs : withoutCopy(repairs, wal.tail.name));

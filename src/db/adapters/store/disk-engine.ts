@@ -13,7 +13,7 @@ import {
   newestGeneration,
   pathOf,
   removeDatabase,
-  removeOtherGenerations,
+  removeUnfinishedCopies,
   renameDatabase,
 } from "./generations.ts";
 import { OpenViews } from "./open-views.ts";
@@ -97,13 +97,15 @@ export class DiskEngine implements Engine {
     };
     let file: StoreFile | undefined;
     try {
-      if (!isReadOnly) makeDirectory(directory);
+      if (!isReadOnly) {
+        makeDirectory(directory);
+        removeUnfinishedCopies(directory); // opening the file may need their space
+      }
       this.generation = newestGeneration(directory) ?? { number: 1, format: options.newFormat ?? SQLITE };
       file = this.openFile(this.generation);
       this.file = file;
       if (isReadOnly) return;
       syncNow(directory); // the name of the newest file must be durable before an older file is deleted
-      removeOtherGenerations(directory, this.generation);
     } catch (error) {
       void file?.close();
       throw storageError(`open the store in ${directory}`, error);
@@ -255,7 +257,7 @@ export class DiskEngine implements Engine {
 
   /**
    * Lets `writeCopy` create the next generation under a temporary name, and switches to it. Returns early, and ignores
-   * errors, if the engine is abandoned meanwhile, because its directory is then gone.
+   * errors, if the engine is abandoned meanwhile, because its files are then gone.
    */
   private async replaceFile(
     action: string,

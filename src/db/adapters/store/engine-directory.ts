@@ -1,21 +1,33 @@
 // Implements Engines on disk: one subdirectory per engine, and a version file that identifies the owning member.
-import { readdirSync, renameSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, rmSync } from "node:fs";
 import path from "node:path";
 import { assert } from "../../../base/index.ts";
-import type { Engines } from "../../replica/index.ts";
-import type { Identity } from "../../wal/index.ts";
+import { type Engines, isEngineName } from "../../replica/index.ts";
+import { CorruptionError, type Identity, StorageError } from "../../wal/index.ts";
 import { freeBytes, makeDirectory, syncNow } from "../directories.ts";
 import { LMDB } from "../lmdb/lmdb-format.ts";
 import { SQLITE } from "../sqlite/sqlite-format.ts";
 import { withStorageError } from "../storage-errors.ts";
 import { type ConversionOptions, DiskEngine, type DiskEngineOptions } from "./disk-engine.ts";
-import { newestGeneration, pathOf, removeOtherGenerations } from "./generations.ts";
+import {
+  newestGeneration,
+  pathOf,
+  removeAllGenerations,
+  removeOtherGenerations,
+  removeUnfinishedCopies,
+} from "./generations.ts";
 import type { EngineSizes, FileFormat } from "./store-file.ts";
 import { allowSqlite, claimDirectory, isVersionFile, requireOwner, SQLITE_VERSION } from "./version-file.ts";
 
 const NAME = /^[a-z0-9-]{1,40}$/;
-/** The suffix of directories that are being deleted, so that a crash leaves no engine with missing rows. */
+/** Releases up to 0.6.0 add this suffix to a directory while they delete it. */
 const REMOVED_SUFFIX = ".removed";
+
+interface EngineDirectoryOptions extends DiskEngineOptions {
+  readonly identity: Identity;
+  /** Selects the subdirectories that are engines. Others are left alone. The default accepts every valid name. */
+  readonly ownsName?: (name: string) => boolean;
+}
 
 export class EngineDirectory implements Engines {
   private readonly directory: string;
@@ -24,6 +36,7 @@ export class EngineDirectory implements Engines {
    * The format version. While it is below SQLITE_VERSION, new engines use lmdb, so that earlier releases can read them.
    */
   private version: number;
+  private readonly ownsName: (name: string) => boolean;
   private readonly options: DiskEngineOptions;
   private readonly openEngines = new Map<string, DiskEngine>();
   /** Removed engines that are still being closed. */
@@ -33,15 +46,17 @@ export class EngineDirectory implements Engines {
    * Throws IncompatibleError if the directory belongs to another member or a newer version, CorruptionError,
    * StorageError.
    */
-  constructor(directory: string, { identity, ...options }: DiskEngineOptions & { readonly identity: Identity }) {
+  constructor(directory: string, { identity, ownsName, ...options }: EngineDirectoryOptions) {
     this.directory = path.resolve(directory);
     this.options = options;
     this.identity = identity;
+    this.ownsName = ownsName ?? ((name) => NAME.test(name));
     this.version = withStorageError(`open the store in ${this.directory}`, () => {
       if (options.isReadOnly === true) return requireOwner(this.directory, identity);
       makeDirectory(this.directory);
       const version = claimDirectory(this.directory, identity, readdirSync(this.directory));
-      for (const name of readdirSync(this.directory)) if (name.endsWith(REMOVED_SUFFIX)) this.delete(name);
+      for (const name of readdirSync(this.directory))
+        if (name.endsWith(REMOVED_SUFFIX) && this.ownsName(path.parse(name).name)) this.delete(name);
       return version;
     });
   }
@@ -53,7 +68,12 @@ export class EngineDirectory implements Engines {
 
   list(): readonly string[] {
     const names = withStorageError(`list ${this.directory}`, () => readdirSync(this.directory));
-    return names.filter((name) => !isVersionFile(name) && NAME.test(name));
+    return names.filter((name) => !isVersionFile(name) && this.ownsName(name));
+  }
+
+  hasDatabase(name: string): boolean {
+    const directory = path.join(this.directory, name);
+    return withStorageError(`list ${directory}`, () => newestGeneration(directory) !== undefined);
   }
 
   open(name: string): DiskEngine {
@@ -69,15 +89,37 @@ export class EngineDirectory implements Engines {
     const engine = this.openEngines.get(name);
     this.openEngines.delete(name);
     if (this.options.isReadOnly === true) return;
-    const removed = `${name}${REMOVED_SUFFIX}`;
-    withStorageError(`remove the store ${name}`, () => {
-      renameSync(path.join(this.directory, name), path.join(this.directory, removed));
-      syncNow(this.directory);
-      this.delete(removed);
-    });
+    withStorageError(`remove the store ${name}`, () => this.delete(name));
     if (engine === undefined) return;
     const closing = engine.abandon().finally(() => this.closing.delete(closing));
     this.closing.add(closing);
+  }
+
+  removeUnfinished(name: string): void {
+    if (this.options.isReadOnly === true) return;
+    const directory = path.join(this.directory, name);
+    try {
+      withStorageError(`clean up ${directory}`, () => {
+        removeUnfinishedCopies(directory);
+        if (isPartlyReceived(directory)) this.remove(name);
+      });
+    } catch (error) {
+      // An unreadable engine may be complete. It must not prevent the startup, which removes it later.
+      if (!(error instanceof CorruptionError || error instanceof StorageError)) throw error;
+    }
+  }
+
+  markVerified(name: string): void {
+    if (this.options.isReadOnly !== true) this.removeOldGenerations(name);
+  }
+
+  /** Deletes the files that a verified engine's file has replaced, even with `isReadOnly`. Throws StorageError. */
+  removeOldGenerations(name: string): void {
+    const directory = path.join(this.directory, name);
+    withStorageError(`clean up ${directory}`, () => {
+      const generation = newestGeneration(directory);
+      if (generation !== undefined) removeOtherGenerations(directory, generation);
+    });
   }
 
   /** The sum over all open engines. */
@@ -133,7 +175,7 @@ export class EngineDirectory implements Engines {
         const generation = newestGeneration(directory);
         if (generation === undefined) return;
         syncNow(directory);
-        removeOtherGenerations(directory, generation);
+        removeUnfinishedCopies(directory);
         generation.format.recover(pathOf(directory, generation));
       });
     }
@@ -147,6 +189,31 @@ export class EngineDirectory implements Engines {
   }
 
   private delete(name: string): void {
-    rmSync(path.join(this.directory, name), { recursive: true, force: true });
+    removeAllGenerations(path.join(this.directory, name));
+  }
+}
+
+/** Deletes a member's closed engines and their version file, but no other files. Throws system errors. */
+export function removeEngines(directory: string): void {
+  if (!existsSync(directory)) return;
+  for (const name of readdirSync(directory)) {
+    if (isEngineName(name)) removeAllGenerations(path.join(directory, name));
+    else if (isVersionFile(name)) rmSync(path.join(directory, name));
+  }
+}
+
+/**
+ * Whether an engine lacks the rows of "meta", which come last in a snapshot. An lmdb file is not examined, because a
+ * corrupt one can crash the process, and because opening an lmdb store needs no space for a checkpoint.
+ */
+function isPartlyReceived(directory: string): boolean {
+  const generation = newestGeneration(directory);
+  if (generation?.format !== SQLITE) return false;
+  const file = SQLITE.open(pathOf(directory, generation), { isReadOnly: true, onFailure: () => undefined });
+  try {
+    const [firstRow] = file.range("meta", {});
+    return firstRow === undefined;
+  } finally {
+    void file.close(); // a read-only file closes immediately
   }
 }

@@ -1,10 +1,16 @@
 // The database files in an engine's directory. Each is named after its generation and format, such as `1.sqlite`. A
 // defragmentation or a conversion creates the next generation, and only the newest generation is ever opened.
-import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
+// Files with other names, such as `1.sqlite.bak`, belong to the operator, and are never deleted.
+import { existsSync, lstatSync, readdirSync, renameSync, rmdirSync, rmSync } from "node:fs";
 import path from "node:path";
+import { syncNow } from "../directories.ts";
 import { LMDB } from "../lmdb/lmdb-format.ts";
 import { SQLITE } from "../sqlite/sqlite-format.ts";
 import type { FileFormat } from "./store-file.ts";
+
+/** The names that the engines and their libraries create. */
+const OWN_FILE = /^[1-9]\d*\.(?:sqlite(?:\.new)?(?:-wal|-shm|-journal|-probe)?|mdb(?:\.new)?(?:-lock|-probe)?)$/;
+const TEMPORARY_PART = /\.new|-probe/;
 
 export interface Generation {
   readonly number: number;
@@ -21,13 +27,27 @@ export function newestGeneration(directory: string): Generation | undefined {
   return generations.sort((a, b) => a.number - b.number).at(-1);
 }
 
-/** Deletes what a crash during a defragmentation left: the old file, or an incomplete copy. */
+/** Deletes the temporary files that a crash has left, such as the incomplete copy of a defragmentation. */
+export function removeUnfinishedCopies(directory: string): void {
+  removeOwnFiles(directory, (name) => TEMPORARY_PART.test(name));
+}
+
+/** Deletes all generations except `kept`, which must be verified, and must have a durable name. */
 export function removeOtherGenerations(directory: string, kept: Generation): void {
   const keptFiles = filesOf(pathOf(directory, kept), kept.format);
-  for (const name of readdirSync(directory)) {
-    const file = path.join(directory, name);
-    if (!keptFiles.includes(file)) rmSync(file, { force: true });
-  }
+  removeOwnFiles(directory, (name) => !keptFiles.includes(path.join(directory, name)));
+}
+
+/** Deletes an engine's files, and its directory unless that has other files. A symbolic link is not followed. */
+export function removeAllGenerations(directory: string): void {
+  const stats = lstatSync(directory);
+  if (stats.isSymbolicLink()) rmSync(directory);
+  if (!stats.isDirectory()) return;
+  // The databases go first, so that a crash leaves no database that lacks the rows in its WAL.
+  removeOwnFiles(directory, (name) => parseName(name) !== undefined);
+  syncNow(directory);
+  removeOwnFiles(directory, () => true);
+  if (readdirSync(directory).length === 0) rmdirSync(directory);
 }
 
 /** Deletes a database file and its companion file, if they exist. */
@@ -40,6 +60,14 @@ export function renameDatabase({ from, to }: { readonly from: string; readonly t
   const suffix = format.companionSuffix;
   if (existsSync(from + suffix)) renameSync(from + suffix, to + suffix);
   renameSync(from, to);
+}
+
+function removeOwnFiles(directory: string, isObsolete: (name: string) => boolean): void {
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    const { name } = entry;
+    if (OWN_FILE.test(name) && !entry.isDirectory() && isObsolete(name))
+      rmSync(path.join(directory, name), { force: true });
+  }
 }
 
 function filesOf(file: string, { companionSuffix }: FileFormat): readonly string[] {

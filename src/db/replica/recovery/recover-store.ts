@@ -6,7 +6,7 @@ import { type Engine, findingDamage, type Store } from "../../mvcc/index.ts";
 import { CorruptionError, type Recovered, StorageError } from "../../wal/index.ts";
 import type { Engines } from "../engines.ts";
 import { firstMembership, type ReplicaStorage } from "../options.ts";
-import { decodeSnapshotRef, FIRST_ENGINE, type SnapshotRef } from "../snapshots/snapshot-ref.ts";
+import { decodeSnapshotRef, FIRST_ENGINE, isEngineName, type SnapshotRef } from "../snapshots/snapshot-ref.ts";
 import { openingStore, StoreTooLargeError } from "./open-store.ts";
 
 export interface RecoveredStore {
@@ -17,9 +17,10 @@ export interface RecoveredStore {
 }
 
 /**
- * Opens the store that the log's snapshot refers to, and deletes all other engines. The store may be behind the log,
- * whose entries are then applied again, or ahead of the recovered commit index. Throws CorruptionError if the store or
- * the log has lost durable data, StoreTooLargeError if the store does not fit in memory, and StorageError otherwise.
+ * Opens the store that the log's snapshot refers to, verifies it, and then deletes all other engines. The store may be
+ * behind the log, whose entries are then applied again, or ahead of the recovered commit index. Throws CorruptionError
+ * if the store or the log has lost durable data, StoreTooLargeError if the store does not fit in memory, and
+ * StorageError otherwise.
  */
 export function* recoveringStore({
   recovered,
@@ -30,11 +31,15 @@ export function* recoveringStore({
   const ref = snapshotRefOf(recovered);
   // Without a snapshot, the member still uses its first engine, which is created if it does not exist yet.
   const engine = ref?.engine ?? FIRST_ENGINE;
-  const names = engines.list();
-  if (ref !== undefined && !names.includes(engine)) throw new CorruptionError(engine, "the store is missing");
-  for (const name of names) if (name !== engine) engines.remove(name);
+  const exists = engines.list().includes(engine) && engines.hasDatabase?.(engine) !== false;
+  if (ref !== undefined && !exists) throw new CorruptionError(engine, "the store is missing");
+  const otherEngines = (): readonly string[] => engines.list().filter((name) => name !== engine && isEngineName(name));
+  // On a full disk, opening the store may need the space of unfinished copies. A complete one may be the last good copy.
+  for (const name of otherEngines()) engines.removeUnfinished?.(name);
   const store = yield* openingIntact(engines, engine, capacityBytes);
   const lastApplied = checkedLastApplied(store, { engine, ref, recovered });
+  engines.markVerified?.(engine);
+  for (const name of otherEngines()) engines.remove(name);
   const { snapshot, entries, hardState } = recovered;
   const initial: InitialState = {
     membership: firstMembership(firstMembers),

@@ -31,6 +31,11 @@ export function decodeSnapshotRef(bytes: Uint8Array): SnapshotRef | undefined {
   return reader.isFullyRead && version === FORMAT_VERSION && NAME.test(engine) ? { engine, appliedIndex } : undefined;
 }
 
+/** Whether a replica can have chosen this name for an engine. */
+export function isEngineName(name: string): boolean {
+  return NAME.test(name);
+}
+
 /** Returns an engine name whose number is higher than that of FIRST_ENGINE and of all `names`. */
 export function nextEngineName(names: readonly string[]): string {
   // A name that is not of the form "store-N" counts as 0, and so has no effect.
