@@ -73,3 +73,8 @@ test("decodeStderr decodes encoded log reports, and treats any other line as pla
   for (const line of ["", "null", "7", '{"level":"warn"}', '{"type":"log","li'])
     assert.deepEqual(decodeStderr(line), { type: "log", line, stream: "stderr" });
 });
+
+test("a startup error names options instead of flags, except in a suggested command", () => {
+  const reason = "--data-dir /data: damaged; try keelson snapshot save --data-dir, or restore a backup";
+  assert.match(newMember().play({ type: "refused", code: "other", reason }) ?? "", /`dir` \/data: .* save --data-dir,/);
+});

@@ -7,6 +7,9 @@ import { type Launch, type LogReport, lostDirectory, type Refusal, type Report }
 import { socketOf } from "./run/index.ts";
 import { codeOf, topicOf } from "./uncoded-texts.ts";
 
+/** Errors about corruption suggest this command. Its flag must not be rewritten as an option of `open`. */
+const RESCUE_COMMAND = "snapshot save --data-dir";
+
 export abstract class MemberProcess {
   readonly #failed = new AbortController();
   readonly #ended = new AbortController();
@@ -31,7 +34,7 @@ export abstract class MemberProcess {
   constructor({ dir, restoreFrom = "", flags }: Launch) {
     this.dir = dir;
     const flagValues = flags.map((flag) => flag.slice(flag.indexOf("=") + 1));
-    this.#given = [dir, realPathOf(dir), restoreFrom, ...flagValues];
+    this.#given = [dir, realPathOf(dir), restoreFrom, ...flagValues, RESCUE_COMMAND];
   }
 
   /** Stops or detaches from the member, after waiting for `drained` so that requests can finish. Never rejects. */

@@ -73,7 +73,7 @@ export interface MemberServer {
 
 const INTERRUPTED_READING =
   "the previous start crashed while reading the data files. If this happens again, the store is corrupt: " +
-  "replace this member, and check the disk";
+  "keep the data directory, and check the disk. If the other members have a quorum, replace this member; otherwise, restore a backup into another directory";
 
 /**
  * Starts a member. Resolves when it serves clients, which may be before there is a leader. Throws ServerConfigError if

@@ -60,7 +60,7 @@ export {
 export { asSoleMember, isOnlyVoter, withAllCommitted } from "./recovery/force-new-cluster.ts";
 export { openingStore, StoreTooLargeError } from "./recovery/open-store.ts";
 export { type RecordedMembership, recordedMembership } from "./recovery/recorded-membership.ts";
-export { type RecoveredStore, recoveringStore } from "./recovery/recover-store.ts";
+export { openingIntact, type RecoveredStore, recoveringStore } from "./recovery/recover-store.ts";
 export { beginRestoredLog, RESTORED } from "./recovery/restored-log.ts";
 export { trimmingLog } from "./recovery/trim-log.ts";
 export { Replica } from "./replica.ts";

@@ -8,6 +8,11 @@ export class StorageError extends Error {
   override readonly name = "StorageError";
 }
 
+/** What to do about lost or corrupt files. They may be the only copy of the data, so it never says to discard them. */
+export const RECOVERY_ADVICE =
+  "Keep the data directory. If the other members have a quorum, replace this member. " +
+  "Otherwise, try to rescue the data with keelson snapshot save --data-dir, or restore a backup into another directory";
+
 /** Something that was durable is damaged or missing. Nothing has been changed on the disk. */
 export class CorruptionError extends Error {
   override readonly name = "CorruptionError";
@@ -15,9 +20,7 @@ export class CorruptionError extends Error {
   readonly damage: string;
 
   constructor(file: string, problem: string) {
-    super(
-      `${file}: ${problem}; nothing was changed. Remove this member from the cluster and add it again with an empty data directory`,
-    );
+    super(`${file}: ${problem}; nothing was changed. ${RECOVERY_ADVICE}`);
     this.damage = `${file}: ${problem}`;
   }
 }

@@ -1,7 +1,7 @@
 // A member's write-ahead log: hard state, entries and snapshots. It returns disk operations for the caller to perform.
 // docs/internals/storage-format.md describes the format.
 export type { DiskOperation, DiskReader } from "./disk.ts";
-export { CorruptionError, ForeignLogError, IncompatibleError, StorageError } from "./errors.ts";
+export { CorruptionError, ForeignLogError, IncompatibleError, RECOVERY_ADVICE, StorageError } from "./errors.ts";
 export type { Identity } from "./file-header.ts";
 export { isLogFile, isTemporaryLogFile } from "./file-names.ts";
 export type { Recovered } from "./recovery.ts";

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { messageOf } from "../../base/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
+import { ARCHIVE_HEADER_BYTES, archiveProblem } from "./archive-format.ts";
 
 const CHUNK_BYTES = 1 << 20;
 /** A backup ends with the SHA-256 of everything before it. */
@@ -41,6 +42,8 @@ export function openBackup(
     const stats = fstatSync(descriptor);
     if (stats.isDirectory()) throw invalid("it is a directory; name a backup file");
     if (!stats.isFile()) throw invalid("it is not a regular file; save the backup to a file first");
+    const problem = archiveProblem(readAt(descriptor, { at: 0, length: ARCHIVE_HEADER_BYTES }));
+    if (problem !== undefined) throw invalid(problem);
     const hasHash = stats.size % PAGE_BYTES_MIN === HASH_BYTES;
     const totalBytes = hasHash ? stats.size - HASH_BYTES : stats.size;
     if (totalBytes === 0) throw invalid("it is empty");

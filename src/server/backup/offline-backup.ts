@@ -1,17 +1,22 @@
 // Creates a backup of a stopped member without modifying its data directory.
 
-import { messageOf } from "../../base/index.ts";
+import { messageOf, runAllSteps } from "../../base/index.ts";
 import { type EngineDirectory, systemClock } from "../../db/adapters/index.ts";
 import { AuthState, authBucketsOf } from "../../db/auth/index.ts";
 import { backupTimeOf, notedClock, offlineReplica, replayLog } from "../../db/member/index.ts";
-import { type Backup, type BackupTime, Store } from "../../db/mvcc/index.ts";
-import { type Replica, withAllCommitted } from "../../db/replica/index.ts";
+import type { Backup, BackupTime, Store } from "../../db/mvcc/index.ts";
+import { openingIntact, type Replica, withAllCommitted } from "../../db/replica/index.ts";
+import { CorruptionError } from "../../db/wal/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { dataLayout, lockDataForReading, type MemberIdentity, readIdentity } from "../identity/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
 import { startError } from "../storage/errors.ts";
 import { readLog, readNotes, readStores } from "../storage/read-only-files.ts";
+
+const CORRUPT_SOURCE_ADVICE =
+  "If this is a copy of a running member's directory, its files may not match each other; back up that member with keelson snapshot save --endpoints. " +
+  "Otherwise, keep the directory, and use another member or an earlier backup";
 
 export interface OfflineBackup extends Backup {
   readonly revision: number;
@@ -45,7 +50,9 @@ export async function withOfflineBackup<Result>(
   try {
     return await readBackup(config, use);
   } catch (error) {
-    throw startError(error, config);
+    if (!(error instanceof CorruptionError)) throw startError(error, config);
+    const message = `--data-dir ${config.dataDir}: ${error.damage}; nothing was changed. ${CORRUPT_SOURCE_ADVICE}`;
+    throw new ServerConfigError(message, { cause: error });
   }
 }
 
@@ -108,7 +115,8 @@ function backupOf(
  * received snapshot has a lower index.
  */
 function newestStore(engines: EngineDirectory): Store {
-  const stores = engines.list().map((name) => new Store(engines.open(name)));
+  const names = engines.list().filter((name) => engines.hasDatabase(name));
+  const stores = names.map((name) => runAllSteps(openingIntact(engines, name, undefined)));
   const [store] = stores.sort((a, b) => b.appliedIndex - a.appliedIndex);
   if (store === undefined) throw new ServerConfigError("the data directory contains no store");
   return store;

@@ -4,13 +4,14 @@ import { createHash } from "node:crypto";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
+import { gzipSync, zstdCompressSync } from "node:zlib";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { EngineDirectory } from "../../db/adapters/index.ts";
 import { MemoryEngine, Store } from "../../db/mvcc/index.ts";
 import { FIRST_ENGINE } from "../../db/replica/index.ts";
 import { loadConfig, type ServerConfig } from "../config/server-config.ts";
 import { dataLayout } from "../identity/index.ts";
-import { type RestoreOptions, type RestoreResult, restoreSnapshot } from "./restore.ts";
+import { type RestoreOptions, type RestoreResult, readOrigin, restoreSnapshot } from "./restore.ts";
 
 /** The pages of a backup with these keys, without the checksum. */
 function pagesWith(...keys: string[]): Buffer {
@@ -93,4 +94,26 @@ test("restore rejects a revision too close to 2^53, including after --bump-revis
   const high = backupAt(9e15 - 5);
   await assert.rejects(restore(directory, "a", high, { bumpRevision: 6 }), /--bump-revision must be at most 5$/);
   assert.equal((await restore(directory, "a", high, { bumpRevision: 5 })).revision, 9e15);
+});
+
+test("a compressed or archived backup is rejected with its format, also with --skip-hash-check", async () => {
+  const backup = withHash(pagesWith("a"));
+  const archives = {
+    gzip: gzipSync(backup),
+    zstd: zstdCompressSync(backup),
+    zip: Buffer.concat([Buffer.from("PK\x03\x04"), backup]),
+    tar: Buffer.concat([Buffer.alloc(512).fill("ustar", 257, 262), backup]),
+  };
+  for (const [format, archive] of Object.entries(archives))
+    for (const skipHashCheck of [false, true])
+      await assert.rejects(
+        restore(temporaryDirectory(), "a", archive, { skipHashCheck }),
+        new RegExp(`in ${format} format; unpack it`),
+      );
+});
+
+test("the retention of backups does not count a compressed file as damaged", () => {
+  const file = path.join(temporaryDirectory(), "backup.db");
+  writeFileSync(file, gzipSync(withHash(pagesWith("a"))));
+  assert.equal(readOrigin(file), "unknown");
 });

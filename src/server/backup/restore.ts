@@ -39,6 +39,7 @@ import { askOthers, firstIdentity, requireSelf } from "../start/bootstrap.ts";
 import { requireNeverStarted } from "../start/data-loss.ts";
 import { startError } from "../storage/errors.ts";
 import { Security } from "../tls/index.ts";
+import { ARCHIVE_HEADER_BYTES, archiveProblem } from "./archive-format.ts";
 import { type BackupFile, hashOf, openBackup, openFile, readAt } from "./backup-file.ts";
 import type { EtcdMember } from "./etcd-member.ts";
 import { spaceCheckFor } from "./restore-space.ts";
@@ -253,12 +254,13 @@ function openStore(engine: DiskEngine, file: string): Store {
 }
 
 /**
- * Reads the origin recorded in a backup, without verifying the checksum. Returns "unknown" if no origin is recorded,
- * and "damaged" if the file is not a valid backup. Throws ServerConfigError if the file can't be opened.
+ * Reads the origin recorded in a backup, without verifying the checksum. Returns "unknown" if no origin is recorded or
+ * the file is compressed, and "damaged" if it is not a valid backup. Throws ServerConfigError if it can't be opened.
  */
 export function readOrigin(file: string): BackupOrigin | "unknown" | "damaged" {
   const descriptor = openFile(file);
   try {
+    if (archiveProblem(readAt(descriptor, { at: 0, length: ARCHIVE_HEADER_BYTES })) !== undefined) return "unknown";
     const { size } = fstatSync(descriptor);
     return originIn((at, length) => readAt(descriptor, { at, length: Math.min(length, size - at) })) ?? "unknown";
   } catch (error) {

@@ -17,6 +17,7 @@ import {
 import {
   type DiskReader,
   type Identity,
+  RECOVERY_ADVICE,
   type Recovered,
   type StorageError,
   Wal,
@@ -101,7 +102,7 @@ export async function openDataFiles(
   );
   if (recovered.created && identity.logCreated)
     throw new LostLogError(
-      `the log of this member is missing from ${layout.wal}; without it, acknowledged writes can be lost. Restore the directory, or remove the member from the cluster and add it again`,
+      `the log of this member is missing from ${layout.wal}; without it, acknowledged writes can be lost. Check --wal-dir, and that its disk is mounted. ${RECOVERY_ADVICE}`,
     );
   if (identity.logCreated) for (const directory of [layout.wal, layout.store]) adapters.requireFreeSpace(directory);
   await disk.perform(repairs);

@@ -21,7 +21,7 @@ export function readLog(
     const { wal, recovered } = Wal.open(new NodeDisk(directory), { identity, nonce: 0 });
     return recovered.created ? { error: `${directory} holds no log` } : { wal, recovered };
   } catch (error) {
-    if (error instanceof CorruptionError) return { error: error.message };
+    if (error instanceof CorruptionError) return { error: error.damage };
     throw error;
   }
 }

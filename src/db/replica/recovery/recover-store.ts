@@ -65,7 +65,7 @@ export function lastRecoveredIndex({ entries, snapshot }: Recovered): LogIndex {
  * because that error can trigger the member's automatic replacement. Without the scan, a buggy release that cannot open
  * intact stores would cause one member after another to be replaced.
  */
-function* openingIntact(engines: Engines, name: string, capacityBytes: number | undefined): Steps<Store> {
+export function* openingIntact(engines: Engines, name: string, capacityBytes: number | undefined): Steps<Store> {
   const engine = engines.open(name);
   try {
     return yield* openingStore(engine, capacityBytes);
