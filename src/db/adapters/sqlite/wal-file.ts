@@ -7,9 +7,10 @@
 // another database that an operator has put in place. So the writer erases the header after each checkpoint
 // (writer-program.ts). SQLite treats a WAL without a header as empty, and the next header has new salts, which the old
 // frames do not match. See https://sqlite.org/fileformat2.html#walformat.
-import { appendFileSync, closeSync, fsyncSync, openSync, readSync, writeSync } from "node:fs";
+import { appendFileSync, closeSync, openSync, readSync } from "node:fs";
 import { sizeOf } from "../directories.ts";
 import { isOutOfSpace } from "../out-of-space.ts";
+import { rewriteInPlace } from "./rewrite-in-place.ts";
 import { PAGE_BYTES } from "./schema.ts";
 
 export const WAL_SUFFIX = "-wal";
@@ -22,7 +23,6 @@ const HEADER_SALTS_OFFSET = 16;
 const FRAME_SALTS_OFFSET = 8;
 const FRAME_HEADER_BYTES = 24;
 const FRAME_BYTES = FRAME_HEADER_BYTES + PAGE_BYTES;
-const CHUNK_BYTES = 1024 * 1024;
 
 /** Returns the size of the WAL file of the database at `path`, including its unused part, or 0 if it has none. */
 export function walFileBytes(path: string): number {
@@ -67,25 +67,7 @@ export function preallocateWal(path: string): void {
   }
 }
 
-/**
- * Makes everything that can be read from the WAL of the database at `path` durable. Throws system errors.
- *
- * After a failed sync, Linux keeps the unwritten pages in its cache, but marks them as clean. The next process then
- * reads a commit that a power failure would lose, and another sync would write nothing. So this function overwrites the
- * file with its own content. Unlike a checkpoint, that needs no free space, except on a copy-on-write file system.
- */
+/** Makes everything that SQLite would replay from the WAL of the database at `path` durable. Throws system errors. */
 export function rewriteWal(path: string): void {
-  if (walBytes(path) === 0) return;
-  const descriptor = openSync(path + WAL_SUFFIX, "r+");
-  try {
-    const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-    for (let position = 0; ; ) {
-      const length = readSync(descriptor, chunk, 0, chunk.length, position);
-      if (length === 0) break;
-      position += writeSync(descriptor, chunk, 0, length, position);
-    }
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
+  if (walBytes(path) > 0) rewriteInPlace(path + WAL_SUFFIX);
 }
