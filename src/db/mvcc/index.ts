@@ -39,7 +39,22 @@ export { RESTORED_REVISION_MAX } from "./revision.ts";
 export { findingDamage } from "./row-damage.ts";
 export { type SnapshotFault, SnapshotLoader } from "./snapshot.ts";
 export { STEP_UNITS, StepBudget } from "./step-budget.ts";
-export { RESERVE_BYTES, RESERVE_MIB, threatensDisk } from "./storage/disk-reserve.ts";
+export {
+  COMPACTION_FLOOR_BYTES,
+  COMPACTION_POLL_BYTES,
+  CONCURRENT_SEGMENTS,
+  DEFRAGMENT_FLOOR_BYTES,
+  DISK_LOG_BYTES_MIN,
+  FULL_SEGMENT_BYTES,
+  RESERVE_BYTES,
+  RESERVE_MIB,
+  ROTATION_ROOM_BYTES,
+  SEGMENT_COPY_FLOOR_BYTES,
+  SNAPSHOT_RESERVE_BYTES,
+  threatensDisk,
+  WRITE_FLOOR_BYTES,
+  WRITE_MARGIN_BYTES,
+} from "./storage/disk-reserve.ts";
 export {
   type Bounds,
   COMMIT_BYTES,

@@ -2,7 +2,7 @@
 // deleting old WAL segments, preallocating the next segment (the "spare"), and advancing the synced mark, which records
 // how much of the WAL is known to be durable. Requests do not wait for this work unless the disk is nearly full.
 import { assert } from "../../base/index.ts";
-import { COMMIT_BYTES } from "../mvcc/index.ts";
+import { COMMIT_BYTES, CONCURRENT_SEGMENTS } from "../mvcc/index.ts";
 import type { Wal, Work } from "../wal/index.ts";
 import type { LogCompactor, StoreInUse } from "./snapshots/log-compactor.ts";
 
@@ -11,12 +11,6 @@ import type { LogCompactor, StoreInUse } from "./snapshots/log-compactor.ts";
  * torn write. Each advance costs one extra sync of a sector.
  */
 const MARK_INTERVAL_MS = 1000;
-
-/**
- * The disk space, in segments, that is needed to append while the spare is being preallocated: one for the spare, one
- * for the segment that an append creates if the spare is not ready in time, and one for the writes in flight.
- */
-const CONCURRENT_SEGMENTS = 3;
 
 export class Background {
   private readonly wal: Wal;

@@ -4,10 +4,8 @@
 // 5,000 deletions can need 80 MiB. That space normally becomes free again when the commit is flushed, but an open
 // backup keeps it in use. Each measurement of the disk therefore permits only a limited number of deletions. If the
 // space does not come back, the compaction pauses until the backup ends.
-import { DELETION_DISK_BYTES } from "../mvcc/index.ts";
+import { COMPACTION_FLOOR_BYTES, DELETION_DISK_BYTES } from "../mvcc/index.ts";
 
-/** The free space that a compaction never uses. */
-const RESERVE_BYTES = 1024 * 1024;
 /** The share of the remaining space for deletions. The rest is for concurrent writes. */
 const FREE_SHARE = 1 / 2;
 
@@ -30,7 +28,7 @@ export class DeletionBudget {
   /** Renews the budget after a measurement, which may not include the store's `unflushedCommits` yet. */
   renew(freeBytes: number, unflushedCommits: number): void {
     const unmeasured = this.committed.slice(0, unflushedCommits).reduce((sum, count) => sum + count, this.uncommitted);
-    this.remaining = Math.floor((FREE_SHARE * (freeBytes - RESERVE_BYTES)) / DELETION_DISK_BYTES) - unmeasured;
+    this.remaining = Math.floor((FREE_SHARE * (freeBytes - COMPACTION_FLOOR_BYTES)) / DELETION_DISK_BYTES) - unmeasured;
   }
 
   spend(deletions: number): void {

@@ -6,7 +6,7 @@ import path from "node:path";
 import { isSystemError, messageOf, runAllSteps } from "../../base/index.ts";
 import { freeBytes, NodeDisk } from "../../db/adapters/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
-import { COMMIT_BYTES, RESERVE_BYTES } from "../../db/mvcc/index.ts";
+import { COMMIT_BYTES, FULL_SEGMENT_BYTES, RESERVE_BYTES, SEGMENT_COPY_FLOOR_BYTES } from "../../db/mvcc/index.ts";
 import { nodeIdOf, recoveringStore, StoreTooLargeError, trimmingLog } from "../../db/replica/index.ts";
 import {
   CorruptionError,
@@ -23,8 +23,6 @@ import { memoryBudget } from "../process/memory-limit.ts";
 import { readStores } from "./read-only-files.ts";
 
 const MIB = 1024 * 1024;
-/** The free space that a full-size log segment needs. */
-const FULL_SEGMENT_BYTES = 17 * MIB;
 const TIGHT_SEGMENT_BYTES = 64 * 1024;
 const REDUCED_SEGMENT_BYTES = 2 * MIB;
 /** An entry usually takes at most this multiple of its bytes in the store. */
@@ -88,7 +86,7 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
   );
   engines.removeOldGenerations(opened.engine);
   if (isTight) truncatePadding(layout.wal, wal, repairs);
-  const doesCopyFit = !isTight || freeBytes(layout.wal) >= wal.tail.bytes + MIB;
+  const doesCopyFit = !isTight || freeBytes(layout.wal) >= wal.tail.bytes + SEGMENT_COPY_FLOOR_BYTES;
   await disk.perform(doesCopyFit ? repairs : withoutCopy(repairs, wal.tail.name));
   for (const work of trimmingLog(nodeIdOf(identity.memberId), wal, opened)) await disk.perform(work);
   const unapplied = recovered.entries.filter(({ index }) => index > opened.store.appliedIndex);

@@ -6,31 +6,27 @@
 // the log and for a defragmentation. A single-member cluster also rejects writes before its disk is full. Larger
 // clusters don't, because one full disk would then block all writes, although the other members can continue.
 import { assert } from "../../../base/index.ts";
-import { COMMIT_BYTES } from "../../mvcc/index.ts";
+import {
+  COMMIT_BYTES,
+  COMPACTION_POLL_BYTES,
+  ROTATION_ROOM_BYTES,
+  WRITE_FLOOR_BYTES,
+  WRITE_MARGIN_BYTES,
+} from "../../mvcc/index.ts";
 import { knownFreeBytes } from "../../replica/index.ts";
 import type { StoreFormat } from "../ports.ts";
 import type { SpaceParts } from "./parts.ts";
 import { diskPressure } from "./pressure.ts";
 
 const MIB = 1024 * 1024;
-/** Space reserved for small files, and for the pages that the store copies during a deletion or a compaction. */
-const MARGIN_BYTES = 8 * MIB;
 /** Space reserved per live key for its tombstone, because deletions and expirations cannot be rejected. */
 const DELETION_BYTES = 128;
-/** The minimum free space: enough for the largest write, or for defragmenting a store that has been emptied. */
-const FREE_BYTES_MIN = 6 * MIB;
-/**
- * The cap on `roomBytes` while another log segment would not fit on the disk. The writes that this amount admits fill
- * less than half a segment.
- */
-const ROTATION_BYTES = 12 * MIB;
 /** The most disk space that a write needs in the store, as a multiple of its size. */
 const STORE_COPIES = 2;
 /** The total disk space that a write needs, as a multiple of its size. The log holds one more copy. */
 const WRITE_FACTOR = STORE_COPIES + 1;
 const MEASURE_MS = 1000;
-/** With less free space than this, a compaction uses up its deletion budget between two ticks. */
-const FLUSH_POLL = { freeBytesMax: 256 * MIB, intervalMs: 2 };
+const FLUSH_POLL_MS = 2;
 /** The disk is measured ahead of schedule if the log or the store grows by this fraction of `guaranteedBytes`. */
 const GROWTH_SHARE = 1 / 32;
 
@@ -73,7 +69,7 @@ export class DiskSpace {
 
   /** Whether this is a single-member cluster whose disk is nearly full. */
   get isShort(): boolean {
-    return this.guaranteedBytes <= MARGIN_BYTES && this.isAlone;
+    return this.guaranteedBytes <= WRITE_MARGIN_BYTES && this.isAlone;
   }
 
   /**
@@ -108,9 +104,9 @@ export class DiskSpace {
     const { store } = member.watchable;
     if (signal.aborted || store.compaction !== "running") return;
     if (store.unflushedCommits !== this.measured.unflushedCommits) this.measure();
-    if (store.unflushedCommits === 0 || this.isPolling || this.freeBytes > FLUSH_POLL.freeBytesMax) return;
+    if (store.unflushedCommits === 0 || this.isPolling || this.freeBytes > COMPACTION_POLL_BYTES) return;
     this.isPolling = true;
-    clock.after(FLUSH_POLL.intervalMs, () => {
+    clock.after(FLUSH_POLL_MS, () => {
       this.isPolling = false;
       this.measureAfterFlushes();
     });
@@ -194,7 +190,7 @@ export function peakBytesOf(bytes: number, format: StoreFormat | undefined): num
 
 /** The free space that a member needs to accept writes, in addition to the space for its log. */
 export function marginBytesFor(liveKeys: number): number {
-  return MARGIN_BYTES + DELETION_BYTES * liveKeys;
+  return WRITE_MARGIN_BYTES + DELETION_BYTES * liveKeys;
 }
 
 interface DiskMeasurement {
@@ -216,13 +212,13 @@ function capacityOf(disk: DiskMeasurement, liveKeys: number): { roomBytes: numbe
   let roomBytes = availableBytes + freePageBytes(disk) - marginBytesFor(liveKeys);
 
   // If there is no space for another segment, throttle writes so that old segments are deleted before one is needed.
-  const lacksSpaceForSegment = freeBytes < log.nextSegmentBytes + FREE_BYTES_MIN;
-  if (lacksSpaceForSegment) roomBytes = Math.min(roomBytes, ROTATION_BYTES);
+  const lacksSpaceForSegment = freeBytes < log.nextSegmentBytes + WRITE_FLOOR_BYTES;
+  if (lacksSpaceForSegment) roomBytes = Math.min(roomBytes, ROTATION_ROOM_BYTES);
 
-  const isDiskFull = availableBytes < FREE_BYTES_MIN;
+  const isDiskFull = availableBytes < WRITE_FLOOR_BYTES;
   if (isDiskFull) roomBytes = 0;
 
-  return { roomBytes, guaranteedBytes: Math.min(roomBytes, availableBytes - FREE_BYTES_MIN) };
+  return { roomBytes, guaranteedBytes: Math.min(roomBytes, availableBytes - WRITE_FLOOR_BYTES) };
 }
 
 /** Computes `DiskSpace.used`. */

@@ -13,7 +13,7 @@
 //    80 %          88 %        84 %
 //
 // Opening a store counts as a compaction that freed nothing, so history is dropped only after further writes.
-import { RESERVE_BYTES } from "../../mvcc/index.ts";
+import { DEFRAGMENT_FLOOR_BYTES, RESERVE_BYTES } from "../../mvcc/index.ts";
 
 /** The lowest usage that triggers a compaction. It is below the 80 % at which operators are alerted. */
 const THRESHOLD_MIN = 0.75;
@@ -31,8 +31,6 @@ const UNUSED_BYTES_MIN = 64 * 1024 * 1024;
  */
 const UNUSED_SHARE_MIN = 2 / 3;
 
-/** On a nearly full disk, a defragmentation must reclaim this much, and must leave this much free while it copies. */
-const SHORT_BYTES_MIN = 4 * 1024 * 1024;
 /** The disk space that is budgeted for the copy, as a multiple of the bytes in use. */
 const COPY_FACTOR = { normal: 2, nearlyFull: 1.25 };
 
@@ -103,7 +101,9 @@ interface FileSizes {
 export function isDefragmentationDue({ bytesOnDisk, bytesInUse, freeBytes, quotaBytes, isShort }: FileSizes): boolean {
   const unusedBytes = bytesOnDisk - bytesInUse;
   if (isShort)
-    return unusedBytes >= SHORT_BYTES_MIN && freeBytes >= COPY_FACTOR.nearlyFull * bytesInUse + SHORT_BYTES_MIN;
+    return (
+      unusedBytes >= DEFRAGMENT_FLOOR_BYTES && freeBytes >= COPY_FACTOR.nearlyFull * bytesInUse + DEFRAGMENT_FLOOR_BYTES
+    );
   const unusedBytesMin = Math.max(UNUSED_SHARE_MIN * bytesOnDisk, Math.min(UNUSED_BYTES_MIN, quotaBytes / 4));
   return unusedBytes >= unusedBytesMin && freeBytes >= COPY_FACTOR.normal * bytesInUse + RESERVE_BYTES;
 }

@@ -1,8 +1,80 @@
-// The free disk space that a member needs, and the rule that keeps slow readers from using it up.
+// How a member handles low disk space: the whole scheme, and the levels of free space at which it acts.
+//
+// A failed write to the log or the store stops the member, so the member acts before the disk is full. It always
+// measures the free space of its data directory (disk-space.ts), and subtracts what a pending checkpoint and the writes
+// in flight still need. A file system that reports no figures counts as unlimited.
+//
+// Optional work leaves a reserve, or ends:
+// - The log's files are limited to a share of the free space (log-compactor.ts).
+// - The next log segment is preallocated only if it fits together with a commit (background.ts).
+// - Backups, snapshot transfers and slowly read ranges are aborted (`threatensDisk`, open-views.ts, drain-timeout.ts).
+// - A follower rejects a snapshot that does not fit (receiver-space.ts).
+// - A defragmentation, conversion, restore or repair checks that its copy fits (copy-rows.ts, replacement.ts).
+// - A backup leaves space on the disk to which it is saved (snapshot-file.ts, snapshot-series.ts).
+//
+// Necessary work takes smaller steps, or waits:
+// - A compaction deletes only as many rows per commit as fit (deletion-budget.ts). It runs without its CPU limit when
+//   less space is free than the store occupies (quota.ts).
+// - Appends wait for a store that lags behind the log (store-backlog.ts), and for a preallocation (background.ts).
+//
+// Measures that clients can observe need --auto-compaction-under-pressure:
+// - The history is compacted early, and writes wait for that (pressure.ts, pressure-compaction.ts).
+// - A single-member cluster rejects writes that would not fit (disk-space.ts).
+// - The store is defragmented automatically (defragment.ts).
+// - The NOSPACE alarm is cleared automatically (space-alarm.ts). Embedded members and `auto` mode do this too.
+//
+// If the disk fills up anyway, the member exits. At the next startup, a member with the flag or an embedded member trims
+// its log (reclaim-space.ts). A member that still cannot write serves reads until the reserve is free
+// (await-free-space.ts). A startup warning (volume-size.ts) and an alert (disk-metrics.ts) inform the operator earlier.
+//
+// The levels follow in descending order. They were tuned together on volumes of 128 MiB, with log segments of 16 MiB
+// and commits of 4 MiB, so run the full-volume and small-volume tests after you change one.
+
+const MIB = 1024 * 1024;
+
+/** With less free space, a compaction uses up its deletion budget between two ticks, and follows the disk closely. */
+export const COMPACTION_POLL_BYTES = 256 * MIB;
+
+/**
+ * The disk space, in segments, that is needed to append while the spare is being preallocated: one for the spare, one
+ * for the segment that an append creates if the spare is not ready in time, and one for the writes in flight. Together
+ * with a commit, that is 52 MiB.
+ */
+export const CONCURRENT_SEGMENTS = 3;
 
 /** Two segments of the log and a commit of the store. With less free space, the member may soon fail to write. */
 export const RESERVE_MIB = 40;
-export const RESERVE_BYTES = RESERVE_MIB * 1024 * 1024;
+export const RESERVE_BYTES = RESERVE_MIB * MIB;
+
+/** The space that an incoming snapshot leaves for a log segment, and for a commit of the store in use. */
+export const SNAPSHOT_RESERVE_BYTES = 20 * MIB;
+
+/** The free space that a full-size log segment needs at startup. */
+export const FULL_SEGMENT_BYTES = 17 * MIB;
+
+/**
+ * The most space that writes may use while another log segment would not fit on the disk. Those writes fill less than
+ * half a segment.
+ */
+export const ROTATION_ROOM_BYTES = 12 * MIB;
+
+/** The space that writes leave for small files, and for the pages that a deletion or a compaction copies. */
+export const WRITE_MARGIN_BYTES = 8 * MIB;
+
+/** The least free space for any write: enough for the largest one, or for defragmenting a store that has been emptied. */
+export const WRITE_FLOOR_BYTES = 6 * MIB;
+
+/** On a nearly full disk, a defragmentation must reclaim this much, and must leave this much free while it copies. */
+export const DEFRAGMENT_FLOOR_BYTES = 4 * MIB;
+
+/** The free space that a compaction never uses. */
+export const COMPACTION_FLOOR_BYTES = MIB;
+
+/** The free space that the copy of the last log segment leaves at startup. */
+export const SEGMENT_COPY_FLOOR_BYTES = MIB;
+
+/** The log may have this size however little space is free. */
+export const DISK_LOG_BYTES_MIN = 64 * 1024;
 
 /** The disk space that cannot be reused until some readers have finished. */
 export interface RetainedSpace {

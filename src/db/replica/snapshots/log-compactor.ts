@@ -6,6 +6,7 @@
 // compaction by entry count never drops entries that an active follower needs. Only the memory and disk limits do,
 // which also bounds the cost of a follower that responds but makes no progress.
 import { type FollowerPosition, type LogIndex, members, type RaftNode } from "../../../raft/index.ts";
+import { DISK_LOG_BYTES_MIN } from "../../mvcc/index.ts";
 import type { Wal, Work } from "../../wal/index.ts";
 import type { LogLimit, ReplicaObserver } from "../observer.ts";
 import { ActiveFollowers } from "./active-followers.ts";
@@ -17,7 +18,6 @@ import type { SnapshotSender } from "./snapshot-sender.ts";
  * second newest snapshot, so its files grow to one and a half times this share.
  */
 const FREE_SHARE = 1 / 4;
-const LOG_BYTES_MIN = 64 * 1024;
 /** An estimate of the heap that an entry's objects use. For a small entry, this is more than its encoded size. */
 const ENTRY_HEAP_BYTES = 256;
 /**
@@ -178,7 +178,7 @@ export class LogCompactor {
   private limitExceededAfter(index: LogIndex, freeBytes: number): LogLimit | undefined {
     const { snapshotCount, keepEntries, memoryBytesMax = 0 } = this.limits;
     const logBytesMax = this.currentLogBytesMax();
-    const diskBytesMax = Math.max(LOG_BYTES_MIN, FREE_SHARE * (freeBytes - this.wal.reserveBytes));
+    const diskBytesMax = Math.max(DISK_LOG_BYTES_MIN, FREE_SHARE * (freeBytes - this.wal.reserveBytes));
     const bytes = Math.min(logBytesMax, diskBytesMax);
     if (this.node.logBytesAfter(index) > bytes) return { kind: diskBytesMax < logBytesMax ? "disk" : "size", bytes };
     const extraEntries = this.node.lastApplied - index - snapshotCount - keepEntries;

@@ -3,13 +3,10 @@
 // The leader does not announce the size of its store, so the free space is checked before each chunk. If it runs low,
 // the follower deletes the partial store. It accepts the next transfer when more space is free, or after a long pause,
 // because the leader's store may have shrunk.
-import { COMMIT_BYTES } from "../../mvcc/index.ts";
+import { COMMIT_BYTES, SNAPSHOT_RESERVE_BYTES } from "../../mvcc/index.ts";
 import type { Engines } from "../engines.ts";
 import type { ReplicaObserver } from "../observer.ts";
 
-const MIB = 1024 * 1024;
-/** The space that must stay free for a log segment, and for a commit of the store in use. */
-const RESERVE_BYTES = 20 * MIB;
 /** In the worst case, a row takes this multiple of its size on disk. */
 const STORED_FACTOR = 3;
 /** How long to wait after a transfer did not fit, unless enough space becomes free earlier. */
@@ -47,7 +44,7 @@ export class ReceiverSpace {
     if (this.isShort && stillLacksSpace) return false;
     this.shortage = undefined;
     this.transfer = { freeBytesAtStart: freeBytes, receivedBytes: 0 };
-    // An empty chunk fits exactly if RESERVE_BYTES are free. Otherwise `admitChunk` records the shortage.
+    // An empty chunk fits exactly if SNAPSHOT_RESERVE_BYTES are free. Otherwise `admitChunk` records the shortage.
     return this.admitChunk({ bytes: 0, unflushedCommits: 0 }) === "fits";
   }
 
@@ -59,7 +56,7 @@ export class ReceiverSpace {
     const { freeBytesAtStart, receivedBytes } = this.transfer;
     // The unflushed commits, the commit that is being filled and this chunk have yet to reach the disk.
     const unwrittenBytes = Math.min(receivedBytes, (chunk.unflushedCommits + 1) * COMMIT_BYTES) + chunk.bytes;
-    const requiredBytes = STORED_FACTOR * unwrittenBytes + RESERVE_BYTES;
+    const requiredBytes = STORED_FACTOR * unwrittenBytes + SNAPSHOT_RESERVE_BYTES;
     const freeBytes = this.freeBytes();
     if (freeBytes >= requiredBytes) {
       this.transfer.receivedBytes += chunk.bytes;
