@@ -93,9 +93,18 @@ export interface BootFile {
   write(text: string): void;
 }
 
+/** The free space of a file system. Both sizes are Infinity if it reports no figures. */
+export interface FreeSpace {
+  readonly freeBytes: number;
+  /** Also includes the blocks that are reserved for root, if this process may use them. */
+  readonly usableBytes: number;
+}
+
 export interface EngineMaintenance {
   /** Returns the free space on the engines' file system. If the method is absent, space is unlimited. */
   freeBytes?(): number;
+  /** Like `freeBytes`, but does not block. Engines whose `freeBytes` never blocks can omit it. */
+  freeSpace?(): Promise<FreeSpace>;
   /** `checkpointBytes` is the part of `bytesOnDisk` that has yet to be allocated from the free disk space. */
   sizes(): { readonly bytesOnDisk: number; readonly bytesInUse: number; readonly checkpointBytes?: number };
   /** Returns unused space to the file system. Rejects if the copy would leave less than `reserveBytes` free. */

@@ -12,7 +12,6 @@ import { threatensDisk } from "../mvcc/index.ts";
 import {
   type ClusterCommand,
   type Effects,
-  knownFreeBytes,
   type LeaseOutcome,
   type MemberCommand,
   type MemberCommandResult,
@@ -355,7 +354,7 @@ export class ReplicatedMember implements Member {
   }
 
   compactionUrgency(growthBytes: number): CompactionUrgency {
-    const freeBytes = knownFreeBytes(this.engines);
+    const freeBytes = this.mutableReplica.reportedFreeBytes;
     if (threatensDisk({ growthBytes }, freeBytes)) return "disk-threatened";
     const isDiskShort = freeBytes < this.watchable.store.sizeBytes;
     return isDiskShort || this.mutableReplica.isCompactionUrgent ? "urgent" : "background";

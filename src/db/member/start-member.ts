@@ -128,7 +128,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
       disk.observe();
       availability.observe();
       clockNote.keep(replica.clockState);
-      space?.turnEnded(effects);
+      space.turnEnded(effects);
     }),
     { tickMs: config.heartbeatIntervalMs, slowMs: config.warningApplyMs },
   );
@@ -137,7 +137,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
     { clusterId, memberId, replica, loop, clock, peers, engines, firstCatchUp, disk, availability },
     config,
   );
-  const space = SpaceKeeper.start({ ...parts, member });
+  const space = SpaceKeeper.start({ ...parts, member, handle: (event) => loop.handle(event) });
   // Before a write is proposed, it waits first for a hold on its counter, and then for free space.
   member.gate = holds.before(space);
   member.leaseNote = leaseNote;
@@ -156,7 +156,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
       holds.stop();
       await handOver({ replica, peers, clock, log, moveLeader: (to) => member.cluster.moveLeader(to) });
       await api.close({ graceMs: DRAIN_MS });
-      space?.stop();
+      space.stop();
       member.stop();
       loop.handle((now) => replica.flush(now));
       await loop.idle();

@@ -20,7 +20,7 @@ import { newScan, type StoreState, writeNumber } from "./store-state.ts";
  * The most chunks in a batch. Each batch may rewrite most pages of the file, so batches are large: with chunks of 1,000
  * records, up to 96 MB of memory move from the index to the batch. A nearly full store cannot wait that long for space.
  */
-const BATCH_CHUNKS = { normal: 4000, nearlyFull: 64 };
+export const BATCH_CHUNKS = { normal: 4000, nearlyFull: 64 };
 
 /**
  * Schedules a compaction: reads below `revision` are rejected from now on. `continueCompaction` deletes the records.
@@ -61,7 +61,7 @@ export function isRetained({ openReads, compactRevision }: StoreState, revision:
 export function continueCompaction(
   state: StoreState,
   chunkSize: number,
-  { counts = { compacted: 0 }, isNearlyFull = false } = {},
+  { counts = { compacted: 0 }, isNearlyFull = false, batchChunks = BATCH_CHUNKS.normal } = {},
 ): boolean {
   const scan = state.compaction;
   if (scan === undefined) return true;
@@ -76,7 +76,7 @@ export function continueCompaction(
     batch.add(dropped);
     scan.from = next;
     scan.batchChunks++;
-    const chunksMax = isNearlyFull ? BATCH_CHUNKS.nearlyFull : BATCH_CHUNKS.normal;
+    const chunksMax = isNearlyFull ? Math.min(BATCH_CHUNKS.nearlyFull, batchChunks) : batchChunks;
     scan.isDeleting = next === undefined || scan.batchChunks >= chunksMax;
     if (!scan.isDeleting) return false;
   }

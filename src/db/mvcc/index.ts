@@ -26,6 +26,7 @@ export {
   TXN_OPERATIONS_MAX,
   TXN_VISITS_MAX,
 } from "./check-request.ts";
+export { BATCH_CHUNKS } from "./compaction.ts";
 export type { HashKv } from "./hash.ts";
 export { type KeyInterval, keyInterval, spanOf } from "./key-index.ts";
 export { KEY_LEASES_VERSION } from "./key-leases.ts";
@@ -40,8 +41,8 @@ export { findingDamage } from "./row-damage.ts";
 export { type SnapshotFault, SnapshotLoader } from "./snapshot.ts";
 export { STEP_UNITS, StepBudget } from "./step-budget.ts";
 export {
+  AMPLE_BYTES,
   COMPACTION_FLOOR_BYTES,
-  COMPACTION_POLL_BYTES,
   CONCURRENT_SEGMENTS,
   DEFRAGMENT_FLOOR_BYTES,
   DISK_LOG_BYTES_MIN,

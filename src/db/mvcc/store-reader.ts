@@ -34,6 +34,7 @@ export type StoreReader = Readonly<
     | "operations"
     | "pendingWrites"
     | "unflushedBytes"
+    | "flushedCommits"
     | "unflushedCommits"
     | "durableAppliedIndex"
   >

@@ -10,7 +10,7 @@ import { type Backup, type BackupTime, backupOf, originBucket } from "./backup.t
 import type { BucketRows } from "./bolt/writer.ts";
 import { bytesOf, END_OF_KEYS, type KeyText } from "./bytes.ts";
 import { isReadOnly, TXN_VISITS_MAX } from "./check-request.ts";
-import { continueCompaction, isCompactionHeld, isRetained, startCompaction } from "./compaction.ts";
+import { BATCH_CHUNKS, continueCompaction, isCompactionHeld, isRetained, startCompaction } from "./compaction.ts";
 import { deferHash, type HashKv, hashKv, hashState } from "./hash.ts";
 import { type KeyInterval, keyInterval } from "./key-index.ts";
 import type { KeyLeaseSchedule } from "./key-leases.ts";
@@ -454,8 +454,8 @@ export class Store {
    * Returns true when the compaction is finished. The deletions do not affect the results of reads and hashes.
    * With `isNearlyFull`, space is freed earlier, at the cost of more disk writes.
    */
-  continueCompaction(chunkSize: number, { isNearlyFull = false } = {}): boolean {
-    return continueCompaction(this.state, chunkSize, { counts: this.operations, isNearlyFull });
+  continueCompaction(chunkSize: number, { isNearlyFull = false, batchChunks = BATCH_CHUNKS.normal } = {}): boolean {
+    return continueCompaction(this.state, chunkSize, { counts: this.operations, isNearlyFull, batchChunks });
   }
 
   /** The number of obsolete records that the compaction has found, but not deleted yet. */
@@ -531,14 +531,17 @@ export class Store {
    * loop for long. Returns false, and writes nothing, if fewer rows are available. It may be called while a command is
    * being applied. After a crash before the commit, these rows are discarded and the log is replayed.
    */
-  commitAhead(rowCount: number): boolean {
-    const hasWritten = this.state.buffer.commitAhead(rowCount);
+  commitAhead(rowCount: number, commitBytes?: number): boolean {
+    const hasWritten = this.state.buffer.commitAhead(rowCount, commitBytes);
     if (hasWritten) this.isCommitting = true;
     return hasWritten;
   }
 
-  /** Commits everything so far to the engine, with the index up to which the log was applied. */
-  commit(appliedIndex: number): void {
+  /**
+   * Commits everything so far to the engine, with the index up to which the log was applied. New records beyond
+   * `commitBytes` (default: COMMIT_BYTES) are written ahead in separate commits.
+   */
+  commit(appliedIndex: number, commitBytes?: number): void {
     assert(!this.isApplying, "the store is committed only between commands");
     assert(appliedIndex >= this._appliedIndex, "the applied index never decreases");
     this._appliedIndex = appliedIndex;
@@ -546,7 +549,7 @@ export class Store {
     writeNumber(this.state.buffer, "revision", this.state.revision);
     const { latestTimeMs } = this.keyLeases;
     if (latestTimeMs > 0) writeNumber(this.state.buffer, "clusterTimeMs", latestTimeMs);
-    this.state.buffer.commit();
+    this.state.buffer.commit(commitBytes);
     this.committedRevision = this.state.revision;
     this.isCommitting = false;
     this.unflushed.push({

@@ -11,8 +11,9 @@
 //   turn 6         the last 10,000 rows, "revision 8" and the applied index
 
 import type { LogIndex } from "../../raft/index.ts";
-import type { WatchableStore } from "../mvcc/index.ts";
+import { BATCH_CHUNKS, type WatchableStore } from "../mvcc/index.ts";
 import { DeletionBudget } from "./deletion-budget.ts";
+import type { ReplicaObserver } from "./observer.ts";
 import type { ReplicaLimits } from "./options.ts";
 import { ScanBudget } from "./scan-budget.ts";
 
@@ -36,9 +37,12 @@ const SCAN_STEPS_PER_PUT = 4;
 type MaintenanceLimits = Pick<
   ReplicaLimits,
   "unflushedBytesMax" | "commitRows" | "commitIntervalMs" | "compactedRecords" | "syncedEvents"
->;
+> &
+  Partial<Pick<ReplicaLimits, "commitBytes" | "compactionBatchChunks">>;
 
 export class Maintenance {
+  readonly deletionBudget = new DeletionBudget();
+  private readonly observer: ReplicaObserver;
   private readonly watchable: WatchableStore;
   private readonly limits: MaintenanceLimits;
   private lastCommitAt: number;
@@ -57,7 +61,6 @@ export class Maintenance {
   private mustChargeBudget = false;
   /** Whether a compaction scan has finished since the last commit. */
   private hasUncommittedScan = false;
-  private readonly deletionBudget = new DeletionBudget();
   /** The value of the store's put counter up to which the running scan has done its share of work. */
   private matchedPuts = 0;
   private dueListener: () => void = () => undefined;
@@ -69,7 +72,9 @@ export class Maintenance {
     now: number,
     isShortOfSpace = () => false,
     isNearlyFull = () => false,
+    observer: ReplicaObserver = {},
   ) {
+    this.observer = observer;
     this.scanBudget = new ScanBudget(now);
     this.isShortOfSpace = isShortOfSpace;
     this.isNearlyFull = isNearlyFull;
@@ -173,9 +178,12 @@ export class Maintenance {
     this.hasUncommittedScan = false;
     this.lastCommitAt = now;
     this.remainingRows = Number.POSITIVE_INFINITY;
-    this.watchable.store.commit(appliedIndex);
-    this.deletionBudget.recordCommit(this.watchable.store.unflushedCommits);
-    this.committedBytes = this.watchable.store.sizeBytes;
+    const { store } = this.watchable;
+    const unflushedBefore = store.unflushedCommits;
+    store.commit(appliedIndex, this.limits.commitBytes);
+    if (store.unflushedCommits > unflushedBefore + 1) this.observer.limitReached?.("commit size");
+    this.deletionBudget.recordCommit(store.unflushedCommits);
+    this.committedBytes = store.sizeBytes;
   }
 
   /**
@@ -187,7 +195,7 @@ export class Maintenance {
     const rowsMax = isShortOfMemory ? this.chunkRows : LONG_COMMAND_ROWS;
     if (store.phase !== "applying" || store.pendingWrites < rowsMax) return false;
     if (store.unflushedCommits > COMMITS_WAITING_MAX) return isShortOfMemory;
-    return store.commitAhead(this.chunkRows);
+    return store.commitAhead(this.chunkRows, this.limits.commitBytes);
   }
 
   /** The number of rows that are written ahead in one turn. */
@@ -221,13 +229,18 @@ export class Maintenance {
     const deletedBefore = store.operations.compacted;
     const queuedBefore = store.queuedDeletions;
     const chunkSize = Math.min(this.limits.compactedRecords, this.deletionBudget.remaining);
-    store.continueCompaction(chunkSize, { isNearlyFull: this.isNearlyFull() });
+    const batchChunks = this.limits.compactionBatchChunks ?? BATCH_CHUNKS.normal;
+    store.continueCompaction(chunkSize, { isNearlyFull: this.isNearlyFull(), batchChunks });
     const deleted = store.operations.compacted - deletedBefore;
     const queued = store.queuedDeletions - queuedBefore;
     this.deletionBudget.spend(deleted);
     this.matchedPuts = Math.min(store.operations.puts, this.matchedPuts + chunkSize / SCAN_STEPS_PER_PUT);
     this.mustChargeBudget = Math.max(deleted, queued) < PRODUCTIVE_SHARE * chunkSize;
-    if (store.finishedCompactRevision === finishedBefore) return false;
+    if (this.deletionBudget.isExhausted) this.observer.limitReached?.("deletion budget");
+    if (store.finishedCompactRevision === finishedBefore) {
+      if (deleted > 0 && store.queuedDeletions === 0) this.observer.limitReached?.("compaction batch");
+      return false;
+    }
     this.hasUncommittedScan = true;
     if (wasExpedited) this.commitSoon();
     return true;
@@ -245,6 +258,6 @@ export class Maintenance {
     // never complete the commit.
     this.remainingRows = Math.min(this.remainingRows, pendingWrites) - this.chunkRows;
     const excessRows = pendingWrites - this.remainingRows;
-    return store.commitAhead(Math.min(excessRows, rowsMax));
+    return store.commitAhead(Math.min(excessRows, rowsMax), this.limits.commitBytes);
   }
 }

@@ -15,6 +15,15 @@ export interface LogLimit {
   readonly bytes: number;
 }
 
+/** A limit that only large stores or nearly full disks normally reach. */
+export type RareLimit =
+  | "commit size"
+  | "compaction batch"
+  | "deletion budget"
+  | "store backlog"
+  | "single-member log"
+  | "log on disk";
+
 /**
  * Receives a replica's events. The methods must not call the replica. `applying` and `applied` run for every write, so
  * they must be cheap.
@@ -40,6 +49,8 @@ export interface ReplicaObserver {
   catchUpOverrun?(follower: NodeId, limit: LogLimit): void;
   /** This follower has rejected the leader's store for lack of disk space. The store's full size is unknown. */
   snapshotDoesNotFit?(space: { readonly neededBytesMin: number; readonly freeBytes: number }): void;
+  /** A limit has divided, delayed or triggered work. The simulator counts these events. */
+  limitReached?(limit: RareLimit): void;
   /** At most one transfer per direction and peer is in progress. */
   transferBegan?(transfer: SnapshotTransfer): void;
   transferEnded?(transfer: SnapshotTransfer, outcome: "success" | "failure"): void;

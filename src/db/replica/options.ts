@@ -11,7 +11,7 @@ import {
   type RaftOptions,
   raftConfig,
 } from "../../raft/index.ts";
-import { EVENTS_MAX, STEP_UNITS } from "../mvcc/index.ts";
+import { BATCH_CHUNKS, COMMIT_BYTES, DISK_LOG_BYTES_MIN, EVENTS_MAX, STEP_UNITS } from "../mvcc/index.ts";
 import type { Recovered, Wal } from "../wal/index.ts";
 import type { Engines } from "./engines.ts";
 import type { ClockState } from "./leases/cluster-clock.ts";
@@ -41,6 +41,8 @@ export interface ReplicaLimits extends SpaceLimits {
   readonly logBytesMax: number;
   /** A lower limit that applies while the cluster has a single member, which retains entries for no follower. */
   readonly singleMemberLogBytesMax: number;
+  /** The log may have this size however little disk space is free. */
+  readonly diskLogBytesMin: number;
   /**
    * The maximum size of the rows that are not yet durable in the engine. Above this limit, proposals wait. The store is
    * committed whenever it has grown by an eighth of the limit.
@@ -52,12 +54,16 @@ export interface ReplicaLimits extends SpaceLimits {
   readonly keepEntries: number;
   /** The store is committed to its engine when this many rows are pending. */
   readonly commitRows: number;
+  /** A larger commit is split. On a nearly full disk, the log may run this far ahead of the store. */
+  readonly commitBytes: number;
   /** Pending changes are also committed when this much time has passed since the last commit. */
   readonly commitIntervalMs: number;
   /** How much of a long command is applied in one turn, in the units of mvcc's StepBudget. */
   readonly stepUnits: number;
   /** The number of records that a compaction scan processes per turn, which takes about 1 ms. */
   readonly compactedRecords: number;
+  /** The number of such chunks that a compaction scan collects before it deletes their records. */
+  readonly compactionBatchChunks: number;
   /** The number of events that unsynced watchers receive per turn, which takes about 1 ms. */
   readonly syncedEvents: number;
   /** The chunk size for sending the store to a follower. */
@@ -94,15 +100,18 @@ const DEFAULT_LIMITS: ReplicaLimits = {
   memoryBytesMax: 0,
   logBytesMax: 128 * 1024 * 1024,
   singleMemberLogBytesMax: 16 * 1024 * 1024,
+  diskLogBytesMin: DISK_LOG_BYTES_MIN,
   unflushedBytesMax: 128 * 1024 * 1024,
   snapshotCount: 10_000,
   keepEntries: 5000,
   commitRows: 5000,
+  commitBytes: COMMIT_BYTES,
   // Each commit syncs the engine's file, which competes with the log for the disk. A long interval is safe, because
   // uncommitted changes are replayed from the log after a crash.
   commitIntervalMs: 1000,
   stepUnits: STEP_UNITS,
   compactedRecords: 1000,
+  compactionBatchChunks: BATCH_CHUNKS.normal,
   syncedEvents: 500,
   storeChunkBytes: 65_536,
   chunksInFlightMax: 16,

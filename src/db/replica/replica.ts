@@ -26,6 +26,7 @@ import { Applier, type ApplyListener } from "./applier.ts";
 import { Background } from "./background.ts";
 import type { AlarmCommand, MemberCommand } from "./commands/member-command.ts";
 import type { ReplicaContext } from "./context.ts";
+import type { DeletionBudget } from "./deletion-budget.ts";
 import { type Effects, ReplicaOutbox } from "./effects.ts";
 import { type ClockState, ClusterClock } from "./leases/cluster-clock.ts";
 import { Leases } from "./leases/leases.ts";
@@ -43,7 +44,7 @@ import { decodeSnapshotRef } from "./snapshots/snapshot-ref.ts";
 import type { StoreStream } from "./snapshots/snapshot-sender.ts";
 import { Snapshots } from "./snapshots/snapshots.ts";
 import type { StateHash } from "./state-hashes.ts";
-import { StoreBacklog } from "./store-backlog.ts";
+import { type BacklogState, StoreBacklog } from "./store-backlog.ts";
 import { withLimits, withTimePlaceholder } from "./writes/complete-command.ts";
 import { Writes } from "./writes/writes.ts";
 
@@ -79,7 +80,9 @@ export class Replica {
   private isFlushDue = false;
   /** Whether the last `drive` stopped applying entries, and will continue after some maintenance. */
   private isApplyPaused = false;
+  /** See `setDiskSpace`. */
   private freeBytes = Number.POSITIVE_INFINITY;
+  private reportedBytes = Number.POSITIVE_INFINITY;
   private alarmListener: (command: AlarmCommand) => void = () => undefined;
   /** Set at each tick, and when background work has ended. */
   private isBackgroundDue = false;
@@ -112,7 +115,7 @@ export class Replica {
     this.watchable = watchable;
     this.state = state;
     this.wal = wal;
-    this.backlog = new StoreBacklog(engines);
+    this.backlog = new StoreBacklog({ freeBytes: () => this.reportedBytes }, limits.commitBytes, options.observer);
     this.node = node;
     this.now = now;
     this.lastNotified = { leader: undefined, term: node.term };
@@ -143,7 +146,14 @@ export class Replica {
     this.pipeline = new ReadyPipeline(wal, node);
     const { quota } = this.writes;
     const isShortOfSpace = (): boolean => quota.isShortOfSpace(this.freeBytes);
-    const maintenance = new Maintenance(watchable, limits, now, isShortOfSpace, () => quota.isNearlyFull);
+    const maintenance = new Maintenance(
+      watchable,
+      limits,
+      now,
+      isShortOfSpace,
+      () => quota.isNearlyFull,
+      options.observer,
+    );
     this.maintenance = maintenance;
     this.background = new Background(wal, this.snapshots.compactor, now);
     const applier = new Applier(this.context, this.writes, this.applyListener());
@@ -365,13 +375,30 @@ export class Replica {
   }
 
   /**
-   * Reports the available disk space. `freeBytes` is the file system's free space, which limits the size of the log.
-   * `roomBytes` is how much the store may still grow; a larger write is rejected as if it exceeded the quota.
+   * Reports a measurement of the disk. `reportedBytes` is the file system's own figure. `freeBytes` is what remains
+   * after the writes in flight, and limits the log and compactions. `roomBytes` is how much the store may still grow; a
+   * larger write is rejected as if it exceeded the quota.
    */
-  setDiskSpace({ freeBytes, roomBytes }: { readonly freeBytes: number; readonly roomBytes: number }): void {
+  setDiskSpace(space: {
+    readonly freeBytes: number;
+    readonly roomBytes: number;
+    readonly reportedBytes?: number;
+  }): void {
+    const { freeBytes, roomBytes, reportedBytes = freeBytes } = space;
+    this.reportedBytes = reportedBytes;
     this.freeBytes = freeBytes;
     this.maintenance.setFreeBytes(freeBytes);
     this.writes.quota.diskRoomBytes = roomBytes;
+  }
+
+  /** The file system's free space at the last measurement. */
+  get reportedFreeBytes(): number {
+    return this.reportedBytes;
+  }
+
+  /** Lets a host that measures the disk in the background coordinate its measurements with a compaction. */
+  get deletionBudget(): Pick<DeletionBudget, "isExhausted" | "isSuspended" | "beginMeasurement"> {
+    return this.maintenance.deletionBudget;
   }
 
   /** Commits the store at the next maintenance, if it has changes. */
@@ -601,12 +628,10 @@ export class Replica {
   private drive(): Work | undefined {
     const { outbox } = this.context;
     const now = this.now;
-    const isTooLarge = (appendBytes: number): boolean =>
-      !this.isFlushDue && this.backlog.exceedsLimit(this.storeBacklogBytes() + appendBytes);
-    const { flushedCommits, unflushedCommits } = this.watchable.store;
-    const isStoreBehind = !this.isFlushDue && this.backlog.holdsAppends(this.storeBacklogBytes(), flushedCommits, now);
-    if (isStoreBehind && unflushedCommits === 0) this.commitSoon();
-    const mayAppend = !isStoreBehind && !this.background.holdsAppends(this.freeBytes);
+    const isTooLarge = (appendBytes: number): boolean => this.backlog.isTooLarge(this.backlogState(), appendBytes);
+    const decision = this.backlog.check(this.backlogState(), now);
+    if (decision === "commit") this.commitSoon();
+    const mayAppend = decision === "append" && !this.background.holdsAppends(this.freeBytes);
     let append: Work | undefined;
     let hasAdvanced: boolean;
     do {
@@ -628,15 +653,9 @@ export class Replica {
     return append;
   }
 
-  /**
-   * The size of the entries that are in the log on disk, but not in the store on disk. Appends wait for this backlog,
-   * so unapplied entries count only if the apply loop has yielded. Otherwise they might be waiting for an append.
-   */
-  private storeBacklogBytes(): number {
-    const { node, appliedIndex, durableIndex } = this;
-    const { unflushedBytes } = this.watchable.store;
-    if (!this.isApplyPaused || durableIndex <= appliedIndex) return unflushedBytes;
-    return unflushedBytes + node.logBytesAfter(appliedIndex) - node.logBytesAfter(durableIndex);
+  private backlogState(): BacklogState {
+    const { node, appliedIndex, durableIndex, isApplyPaused, isFlushDue } = this;
+    return { node, store: this.watchable.store, appliedIndex, durableIndex, isApplyPaused, isFlushDue };
   }
 
   /**

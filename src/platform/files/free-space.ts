@@ -1,6 +1,7 @@
 // The free space of a file system, and the check that precedes every large write. Disk quotas are ignored. All sizes
 // are infinite for a file system that reports none, such as ramfs. All functions throw system errors.
 import { type StatsFs, statfsSync } from "node:fs";
+import { statfs } from "node:fs/promises";
 import { constants } from "node:os";
 
 const MIB = 1024 * 1024;
@@ -15,7 +16,16 @@ export function freeBytes(directory: string): number {
 
 /** Like `freeBytes`, but includes the reserved blocks if this process runs as root. */
 export function usableBytes(directory: string): number {
-  const stats = statfsSync(directory);
+  return usableBytesOf(statfsSync(directory));
+}
+
+/** Returns the results of `freeBytes` and `usableBytes`, without blocking the event loop. */
+export async function freeSpace(directory: string): Promise<{ freeBytes: number; usableBytes: number }> {
+  const stats = await statfs(directory);
+  return { freeBytes: bytesOf(stats.bavail, stats), usableBytes: usableBytesOf(stats) };
+}
+
+function usableBytesOf(stats: StatsFs): number {
   const mayUseReserved = process.geteuid?.() === 0 && stats.type !== BTRFS;
   return bytesOf(mayUseReserved ? stats.bfree : stats.bavail, stats);
 }
@@ -28,7 +38,8 @@ export function totalBytes(directory: string): number {
 
 function bytesOf(blockCount: number, { blocks, bsize, frsize }: StatsFs): number {
   // Blocks are counted in units of `frsize`, which older versions of Node do not report.
-  return blocks > 0 ? blockCount * (frsize || bsize) : Number.POSITIVE_INFINITY;
+  const blockBytes = frsize || bsize;
+  return blocks > 0 && blockBytes > 0 ? blockCount * blockBytes : Number.POSITIVE_INFINITY;
 }
 
 /**

@@ -1,6 +1,7 @@
 // File system helpers: free space, and the ownership of new files.
 export {
   freeBytes,
+  freeSpace,
   noSpaceError,
   requireFreeBytes,
   type SpaceShortage,

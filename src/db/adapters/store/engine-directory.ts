@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import path from "node:path";
 import { assert } from "../../../base/index.ts";
+import { freeSpace } from "../../../platform/files/index.ts";
 import { type Engines, isEngineName } from "../../replica/index.ts";
 import { CorruptionError, type Identity, StorageError } from "../../wal/index.ts";
 import { freeBytes, makeDirectory, syncNow } from "../directories.ts";
@@ -132,6 +133,11 @@ export class EngineDirectory implements Engines {
   /** Throws system errors. */
   freeBytes(): number {
     return freeBytes(this.directory);
+  }
+
+  /** Rejects with system errors. */
+  freeSpace(): ReturnType<typeof freeSpace> {
+    return freeSpace(this.directory);
   }
 
   /**

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DiskSpace } from "./disk-space.ts";
-import type { SpaceParts } from "./parts.ts";
+import type { LoopAccess, SpaceParts } from "./parts.ts";
 
 const MIB = 1024 * 1024;
 const IDLE = { isAlarmed: false, isHolding: false };
@@ -23,7 +23,7 @@ function lone({ freeMib = 0, unusedMib = 0, unstoredMib = 0 }) {
   const store = { sizeBytes: 0, liveKeys: 0, pendingWrites: 0, unflushedCommits: 0, compaction: "done" };
   const engines = { freeBytes: () => disk.freeBytes, sizes: () => ({ bytesOnDisk: unusedMib * MIB, bytesInUse: 0 }) };
   const parts = { member: { replica, watchable: { store } }, replica, clock: { now: () => 0 }, storage: { engines } };
-  const space = new DiskSpace(parts as unknown as SpaceParts);
+  const space = new DiskSpace(parts as unknown as SpaceParts & LoopAccess);
   space.check(IDLE);
   return { space, replica, disk };
 }

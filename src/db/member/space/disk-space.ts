@@ -1,4 +1,5 @@
-// Tracks free disk space, which limits the size of the store in addition to the quota and the memory limit.
+// Measures the free disk space for the replica (disk-reserve.ts describes its uses). With compaction under pressure,
+// that space also limits the size of the store, in addition to the quota and the memory limit.
 //
 // Problem: a 400 MiB volume fills up long before a 2 GiB quota is reached, and a failed disk write is fatal.
 //
@@ -7,15 +8,15 @@
 // clusters don't, because one full disk would then block all writes, although the other members can continue.
 import { assert } from "../../../base/index.ts";
 import {
+  AMPLE_BYTES,
   COMMIT_BYTES,
-  COMPACTION_POLL_BYTES,
   ROTATION_ROOM_BYTES,
   WRITE_FLOOR_BYTES,
   WRITE_MARGIN_BYTES,
 } from "../../mvcc/index.ts";
-import { knownFreeBytes } from "../../replica/index.ts";
-import type { StoreFormat } from "../ports.ts";
-import type { SpaceParts } from "./parts.ts";
+import type { FreeSpace, StoreFormat } from "../ports.ts";
+import { FreeSpaceQuery } from "./free-space-query.ts";
+import type { LoopAccess, SpaceParts } from "./parts.ts";
 import { diskPressure } from "./pressure.ts";
 
 const MIB = 1024 * 1024;
@@ -30,7 +31,7 @@ const FLUSH_POLL_MS = 2;
 /** The disk is measured ahead of schedule if the log or the store grows by this fraction of `guaranteedBytes`. */
 const GROWTH_SHARE = 1 / 32;
 
-type Parts = Pick<SpaceParts, "member" | "replica" | "clock" | "storage" | "signal">;
+type Parts = Pick<SpaceParts, "member" | "replica" | "clock" | "storage" | "signal"> & LoopAccess;
 
 export class DiskSpace {
   /** Disk usage from 0 to 1, scaled to be comparable with quota and memory usage. See `diskPressure`. */
@@ -38,6 +39,8 @@ export class DiskSpace {
   /** The free space at the last measurement, minus what the writes then in flight will need in the store. */
   freeBytes = Number.POSITIVE_INFINITY;
   private readonly parts: Parts;
+  private readonly query: FreeSpaceQuery;
+  private readonly limitsWrites: boolean;
   /** How much more data the store can hold, counting both free disk space and the free pages in its file. */
   private roomBytes = Number.POSITIVE_INFINITY;
   /**
@@ -55,16 +58,24 @@ export class DiskSpace {
   /** Whether `reserveFor` is holding back all writes. */
   private isReserved = false;
   private isPolling = false;
+  private wasCompacting = false;
+  /** Set while the last measurement is known to be outdated: the time at which that became known. */
+  private outdatedAtMs: number | undefined;
   private measured = {
     atMs: Number.NEGATIVE_INFINITY,
     sizeBytes: 0,
     appendedBytes: 0,
     appliedIndex: -1,
+    flushedCommits: 0,
     unflushedCommits: 0,
   };
 
-  constructor(parts: Parts) {
+  /** Measures the disk for the first time, which may block. Without `limitsWrites`, no write is rejected. */
+  constructor(parts: Parts, { limitsWrites = true } = {}) {
     this.parts = parts;
+    this.limitsWrites = limitsWrites;
+    this.query = new FreeSpaceQuery(parts);
+    this.measure({ mayBlock: true });
   }
 
   /** Whether this is a single-member cluster whose disk is nearly full. */
@@ -77,7 +88,8 @@ export class DiskSpace {
    * measurement, unless a NOSPACE alarm (`isAlarmed`) or a delayed write (`isHolding`) is waiting for free space.
    */
   check({ isAlarmed, isHolding }: { readonly isAlarmed: boolean; readonly isHolding: boolean }): void {
-    const { member, clock } = this.parts;
+    const { member, clock, storage } = this.parts;
+    if (storage.engines.freeBytes === undefined) return;
     const { measured } = this;
     const isOld = clock.now() - measured.atMs >= MEASURE_MS;
     // A compaction can hide the growth of the store, but not that of the log.
@@ -88,11 +100,33 @@ export class DiskSpace {
     const hasGrown = grownBytes > GROWTH_SHARE * Math.max(this.guaranteedBytes, MIB);
     const isCompacting = member.watchable.store.compaction === "running";
     const mayHaveChanged = isAlarmed || isCompacting || member.replica.appliedIndex !== measured.appliedIndex;
-    if (isHolding || hasGrown || (isOld && mayHaveChanged)) this.measure();
+    // Another program may have just filled the disk, and a compaction can use all that is left within milliseconds.
+    if (isCompacting && !this.wasCompacting) this.invalidate();
+    const isOutdated = this.outdatedAtMs !== undefined;
+    if (isHolding || isOutdated || hasGrown || (isOld && mayHaveChanged)) this.measure({ mayBlock: isHolding });
+    if (isCompacting || this.wasCompacting) this.parts.replica.deletionBudget.isSuspended = this.delaysCompaction;
+    this.wasCompacting = isCompacting;
     // Delayed writes may be waiting for earlier writes to reach the disk (see `isBusy`), so commit those early.
     const isSpaceLimited = Number.isFinite(this.roomBytes);
     if (isHolding && this.isAlone && isSpaceLimited) this.parts.replica.commitSoon();
     if (isCompacting && isSpaceLimited) this.measureAfterFlushes();
+  }
+
+  /** Lets a compaction that waits for a measurement continue during the shutdown, if space was ample before. */
+  stop(): void {
+    if (this.freeBytes > AMPLE_BYTES) this.parts.replica.deletionBudget.isSuspended = false;
+  }
+
+  /** A compaction waits for a current measurement. If space was ample before, a slow query delays it only briefly. */
+  private get delaysCompaction(): boolean {
+    if (this.outdatedAtMs === undefined) return false;
+    return this.freeBytes <= AMPLE_BYTES || this.parts.clock.now() - this.outdatedAtMs < MEASURE_MS;
+  }
+
+  private invalidate(): void {
+    if (this.outdatedAtMs !== undefined) return; // discarding every result would leave a slow disk unmeasured
+    this.outdatedAtMs = this.parts.clock.now();
+    this.query.discard();
   }
 
   /**
@@ -100,15 +134,26 @@ export class DiskSpace {
    * (see DeletionBudget). A flush causes no turn of ReplicaLoop, so this polls instead of waiting for the next tick.
    */
   private measureAfterFlushes(): void {
-    const { member, clock, signal } = this.parts;
+    if (this.hasNewCommitCount) this.measure();
+    this.awaitFlush();
+  }
+
+  private get hasNewCommitCount(): boolean {
+    const { flushedCommits, unflushedCommits } = this.parts.member.watchable.store;
+    return flushedCommits !== this.measured.flushedCommits || unflushedCommits !== this.measured.unflushedCommits;
+  }
+
+  private awaitFlush(): void {
+    const { member, replica, clock, signal, handle } = this.parts;
     const { store } = member.watchable;
-    if (signal.aborted || store.compaction !== "running") return;
-    if (store.unflushedCommits !== this.measured.unflushedCommits) this.measure();
-    if (store.unflushedCommits === 0 || this.isPolling || this.freeBytes > COMPACTION_POLL_BYTES) return;
+    if (this.isPolling || store.compaction !== "running" || store.unflushedCommits === 0) return;
+    if (this.freeBytes > AMPLE_BYTES && !replica.deletionBudget.isExhausted) return;
     this.isPolling = true;
     clock.after(FLUSH_POLL_MS, () => {
       this.isPolling = false;
-      this.measureAfterFlushes();
+      if (signal.aborted) return;
+      if (this.hasNewCommitCount) handle(() => this.measure());
+      else this.awaitFlush();
     });
   }
 
@@ -118,11 +163,20 @@ export class DiskSpace {
    */
   isBusy(bytes: number): boolean {
     if (this.isReserved) return true;
-    if (this.parts.clock.now() - this.measured.atMs >= MEASURE_MS) this.measure();
+    if (!this.isAlone) return false;
+    if (this.lacksMeasurement) this.measure({ mayBlock: true }); // holding the write would let later requests overtake it
+    if (this.lacksMeasurement && this.freeBytes <= AMPLE_BYTES) return true;
     const hasUnmeasuredChanges = this.unmeasuredBytes > 0 || !this.wasSettled;
     const mightNotFit =
       peakBytesOf(this.unmeasuredBytes + bytes, this.parts.member.storeFormat) >= this.guaranteedBytes;
-    return hasUnmeasuredChanges && mightNotFit && this.isAlone;
+    return hasUnmeasuredChanges && mightNotFit;
+  }
+
+  /** Whether `check` has not kept the measurement current, because the member was idle or has just reclaimed space. */
+  private get lacksMeasurement(): boolean {
+    const { atMs, appliedIndex } = this.measured;
+    const isIdle = this.parts.member.replica.appliedIndex === appliedIndex;
+    return atMs === Number.NEGATIVE_INFINITY || (isIdle && this.parts.clock.now() - atMs >= MEASURE_MS);
   }
 
   /** Accounts for a write that was allowed to proceed, until the next measurement includes it. */
@@ -139,6 +193,7 @@ export class DiskSpace {
     } finally {
       this.isReserved = false;
       this.measured.atMs = Number.NEGATIVE_INFINITY; // marks the measurement as outdated
+      this.query.discard();
     }
   }
 
@@ -146,38 +201,50 @@ export class DiskSpace {
     return this.parts.member.replica.members().length <= 1;
   }
 
-  private measure(): void {
+  /**
+   * Starts a measurement, unless one is in flight. The file system may answer at any time during the query, so
+   * everything that is unwritten at its start, or is admitted later, counts as unmeasured.
+   */
+  private measure({ mayBlock = false } = {}): void {
     const { member, clock, storage } = this.parts;
+    if (this.query.isPending || storage.engines.freeBytes === undefined) return;
     const { replica } = member;
     const { store } = member.watchable;
-    this.measured = {
-      atMs: clock.now(),
-      sizeBytes: store.sizeBytes,
-      appendedBytes: replica.appendedBytes,
-      appliedIndex: replica.appliedIndex,
-      unflushedCommits: store.unflushedCommits,
-    };
-    const reportedBytes = knownFreeBytes(storage.engines);
-    if (!Number.isFinite(reportedBytes)) return;
-
-    // While a backup reads the store, new pages exist only in SQLite's WAL. Reserve the space for their checkpoint.
+    const { sizeBytes, flushedCommits, unflushedCommits } = store;
+    const { appendedBytes, appliedIndex, unstoredBytes: inFlightBytes } = replica;
+    const { nextSegmentBytes, reserveBytes } = replica.logNeeds;
+    const log = { nextSegmentBytes, reserveBytes };
     const storeFile = storage.engines.sizes();
-    const freeBytes = Math.max(0, reportedBytes - (storeFile.checkpointBytes ?? 0));
-    const disk = { freeBytes, storeFile, log: replica.logNeeds };
-    const { roomBytes, guaranteedBytes } = capacityOf(disk, store.liveKeys);
+    const isSettled = store.pendingWrites === 0 && unflushedCommits === 0 && store.compaction === "done";
+    const unmeasuredBefore = this.unmeasuredBytes;
+    const onResult = (space: FreeSpace): void => {
+      this.measured = { atMs: clock.now(), sizeBytes, appendedBytes, appliedIndex, flushedCommits, unflushedCommits };
+      this.outdatedAtMs = undefined;
+      this.unmeasuredBytes += inFlightBytes - unmeasuredBefore;
+      this.wasSettled = isSettled;
+      this.update(space, { storeFile, log }, inFlightBytes);
+    };
+    this.query.start(onResult, { mayBlock });
+    if (this.query.isPending) this.parts.replica.deletionBudget.beginMeasurement(unflushedCommits);
+  }
+
+  private update(space: FreeSpace, files: Omit<DiskMeasurement, "freeBytes">, inFlightBytes: number): void {
+    // Unless writes are limited, they continue into root's reserved blocks, so a compaction must be able to follow.
+    const availableBytes = this.limitsWrites ? space.freeBytes : space.usableBytes;
+    // While a backup reads the store, new pages exist only in SQLite's WAL. Reserve the space for their checkpoint.
+    const freeBytes = Math.max(0, availableBytes - (files.storeFile.checkpointBytes ?? 0));
+    const disk = { ...files, freeBytes };
+    const { roomBytes, guaranteedBytes } = capacityOf(disk, this.parts.member.watchable.store.liveKeys);
     this.roomBytes = roomBytes;
     this.guaranteedBytes = guaranteedBytes;
-    this.used = usageOf(disk);
-
-    const inFlightBytes = replica.unstoredBytes;
+    this.used = Number.isFinite(freeBytes) ? usageOf(disk) : 0;
     this.freeBytes = freeBytes - STORE_COPIES * inFlightBytes;
-    this.unmeasuredBytes = inFlightBytes;
-    this.wasSettled = store.pendingWrites === 0 && store.unflushedCommits === 0 && store.compaction === "done";
 
     // Only a single-member cluster limits its writes to what fits on the disk.
     this.parts.replica.setDiskSpace({
+      reportedBytes: space.freeBytes,
       freeBytes: this.freeBytes,
-      roomBytes: this.isAlone ? this.roomBytes / WRITE_FACTOR : Number.POSITIVE_INFINITY,
+      roomBytes: this.limitsWrites && this.isAlone ? roomBytes / WRITE_FACTOR : Number.POSITIVE_INFINITY,
     });
   }
 }
@@ -196,7 +263,7 @@ export function marginBytesFor(liveKeys: number): number {
 interface DiskMeasurement {
   /** The free space on the file system. */
   readonly freeBytes: number;
-  readonly storeFile: { readonly bytesOnDisk: number; readonly bytesInUse: number };
+  readonly storeFile: { readonly bytesOnDisk: number; readonly bytesInUse: number; readonly checkpointBytes?: number };
   readonly log: {
     /** The space that the next segment still needs. */
     readonly nextSegmentBytes: number;

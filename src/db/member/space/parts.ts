@@ -8,14 +8,22 @@ import type { ReplicatedMember } from "../replicated-member.ts";
 export interface SpaceParts {
   readonly member: ReplicatedMember;
   /** The same replica as `member.replica`, with the methods that change its state. */
-  readonly replica: Pick<Replica, "setDiskSpace" | "commitSoon" | "onAlarmCommand">;
+  readonly replica: Pick<Replica, "setDiskSpace" | "deletionBudget" | "commitSoon" | "onAlarmCommand">;
   readonly config: MemberConfig;
   readonly clock: Clock;
-  readonly storage: { readonly notes: NoteFiles; readonly engines: Pick<EngineMaintenance, "sizes" | "freeBytes"> };
+  readonly storage: {
+    readonly notes: NoteFiles;
+    readonly engines: Pick<EngineMaintenance, "sizes" | "freeBytes" | "freeSpace">;
+  };
   readonly log: Pick<EventLog, "info" | "warn">;
   readonly observer: MemberObserver;
   /** Aborts when the member stops. */
   readonly signal: AbortSignal;
+}
+
+export interface LoopAccess {
+  /** Runs an event in ReplicaLoop, followed by a turn. Does nothing once the loop has ended. */
+  readonly handle: (event: () => void) => void;
 }
 
 /** How long these tasks wait before they retry a failed proposal. */

@@ -1,33 +1,35 @@
-// Coordinates the background tasks that keep the store writable without an operator: compacting when space runs low,
-// defragmenting, and disarming the NOSPACE alarm.
+// Coordinates the background tasks that keep the store writable without an operator: measuring the disk, compacting
+// when space runs low, defragmenting, and disarming the NOSPACE alarm.
 
 import { type Effects, type MemberCommand, spaceFor } from "../../replica/index.ts";
 import type { WriteGate } from "../replicated-member.ts";
 import { defragmentWhenDue } from "./defragment.ts";
 import { DiskSpace } from "./disk-space.ts";
-import type { SpaceParts } from "./parts.ts";
+import type { LoopAccess, SpaceParts } from "./parts.ts";
 import { PressureCompaction } from "./pressure-compaction.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
 
 export class SpaceKeeper implements WriteGate {
-  private readonly alarm: SpaceAlarm;
-  /** Undefined if compaction under pressure is off. Disarming the alarm is then the only task. */
+  private readonly disk: DiskSpace;
+  /** Undefined if only an operator disarms the alarm. */
+  private readonly alarm: SpaceAlarm | undefined;
+  /** Undefined if compaction under pressure is off. */
   private readonly compaction: PressureCompaction | undefined;
   private readonly stopping = new AbortController();
 
-  /** Starts the tasks, or returns undefined if none is enabled. Call this before the first turn of ReplicaLoop. */
-  static start(parts: Omit<SpaceParts, "signal">): SpaceKeeper | undefined {
-    const { compactionUnderPressure, endsSpaceAlarm } = parts.config;
-    return compactionUnderPressure === "on" || endsSpaceAlarm === true ? new SpaceKeeper(parts) : undefined;
+  /** Starts the tasks. Call this before the first turn of ReplicaLoop. */
+  static start(parts: Omit<SpaceParts, "signal"> & LoopAccess): SpaceKeeper {
+    return new SpaceKeeper(parts);
   }
 
-  private constructor(given: Omit<SpaceParts, "signal">) {
+  private constructor(given: Omit<SpaceParts, "signal"> & LoopAccess) {
     const parts = { ...given, signal: this.stopping.signal };
-    this.alarm = new SpaceAlarm(parts);
-    if (parts.config.compactionUnderPressure !== "on") return;
-    const disk = new DiskSpace(parts);
-    this.compaction = new PressureCompaction(parts, disk);
-    void defragmentWhenDue(parts, disk);
+    const compactsUnderPressure = parts.config.compactionUnderPressure === "on";
+    this.disk = new DiskSpace(parts, { limitsWrites: compactsUnderPressure });
+    if (compactsUnderPressure || parts.config.endsSpaceAlarm === true) this.alarm = new SpaceAlarm(parts);
+    if (!compactsUnderPressure) return;
+    this.compaction = new PressureCompaction(parts, this.disk);
+    void defragmentWhenDue(parts, this.disk);
   }
 
   /** Delays a command while space is being freed for it. See WriteGate. */
@@ -38,18 +40,20 @@ export class SpaceKeeper implements WriteGate {
   }
 
   refused(command: MemberCommand): void {
-    this.alarm.refused(spaceFor(command));
+    this.alarm?.refused(spaceFor(command));
   }
 
   turnEnded({ storeReplaced }: Effects): void {
     if (this.stopping.signal.aborted) return;
-    if (storeReplaced) this.alarm.storeReplaced();
+    if (storeReplaced) this.alarm?.storeReplaced();
     // `check` disarms the alarm if it can, and returns true if this member must free space first.
-    const isAlarmed = this.alarm.check();
-    this.compaction?.check({ isAlarmed });
+    const isAlarmed = this.alarm?.check() ?? false;
+    if (this.compaction === undefined) this.disk.check({ isAlarmed: false, isHolding: false });
+    else this.compaction.check({ isAlarmed });
   }
 
   stop(): void {
+    this.disk.stop();
     this.stopping.abort();
   }
 }

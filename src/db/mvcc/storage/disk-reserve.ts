@@ -20,6 +20,7 @@
 // Measures that clients can observe need --auto-compaction-under-pressure:
 // - The history is compacted early, and writes wait for that (pressure.ts, pressure-compaction.ts).
 // - A single-member cluster rejects writes that would not fit (disk-space.ts).
+// - The log's disk limit also applies to the entries in memory, so a lagging follower may need a snapshot.
 // - The store is defragmented automatically (defragment.ts).
 // - The NOSPACE alarm is cleared automatically (space-alarm.ts). Embedded members and `auto` mode do this too.
 //
@@ -32,8 +33,11 @@
 
 const MIB = 1024 * 1024;
 
-/** With less free space, a compaction uses up its deletion budget between two ticks, and follows the disk closely. */
-export const COMPACTION_POLL_BYTES = 256 * MIB;
+/**
+ * With less free space, a compaction uses up its deletion budget between two ticks, so the disk is measured more often.
+ * With more, work does not wait for a slow measurement.
+ */
+export const AMPLE_BYTES = 256 * MIB;
 
 /**
  * The disk space, in segments, that is needed to append while the spare is being preallocated: one for the spare, one

@@ -169,20 +169,20 @@ export class WriteBuffer implements EngineReader {
    * nothing, if fewer rows are waiting. The rows are above the revision stored in the engine, so opening the store
    * discards them if the process crashes before the final commit.
    */
-  commitAhead(rowCount: number): boolean {
+  commitAhead(rowCount: number, commitBytes = COMMIT_BYTES): boolean {
     const end = this.ahead + rowCount;
     if (this.appended.length < end) return false;
-    this.engine.commit(this.commitLeading(this.appended.between(this.ahead, end)));
+    this.engine.commit(this.commitLeading(this.appended.between(this.ahead, end), commitBytes));
     this.ahead = end;
     if (2 * end >= this.appended.length) this.dropAppended(end);
     return true;
   }
 
-  commit(): void {
+  commit(commitBytes = COMMIT_BYTES): void {
     const checksum = new Uint8Array(4);
     new DataView(checksum.buffer).setUint32(0, this._checksum);
     this.put("meta", CHECKSUM_KEY, checksum);
-    const writes = this.commitLeading(this.appended.between(this.ahead, this.appended.length));
+    const writes = this.commitLeading(this.appended.between(this.ahead, this.appended.length), commitBytes);
     this.dropAppended(this.appended.length);
     for (const table of TABLES) {
       this.pending[table].forEachPair((_, write) => void writes.push(write));
@@ -192,15 +192,15 @@ export class WriteBuffer implements EngineReader {
   }
 
   /**
-   * Splits appended rows into chunks of up to COMMIT_BYTES. Commits all but the last chunk, which it returns. This is
+   * Splits appended rows into chunks of up to `commitBytes`. Commits all but the last chunk, which it returns. This is
    * safe for the same reason as `commitAhead`.
    */
-  private commitLeading(rows: Iterable<Write>): Write[] {
+  private commitLeading(rows: Iterable<Write>, commitBytes: number): Write[] {
     let chunk: Write[] = [];
     let chunkBytes = 0;
     for (const row of rows) {
       const rowBytes = row.value?.length ?? 0;
-      if (chunk.length > 0 && chunkBytes + rowBytes > COMMIT_BYTES) {
+      if (chunk.length > 0 && chunkBytes + rowBytes > commitBytes) {
         this.engine.commit(chunk);
         chunk = [];
         chunkBytes = 0;

@@ -5,6 +5,10 @@
 // those entries, the follower would need another snapshot, and so on for as long as the writes continue. Therefore
 // compaction by entry count never drops entries that an active follower needs. Only the memory and disk limits do,
 // which also bounds the cost of a follower that responds but makes no progress.
+//
+// Followers are served from the entries in memory, so a low disk alone is no reason to drop those. Without compaction
+// under pressure, the disk limit therefore only trims the WAL: it saves a snapshot, which releases old segments, but does
+// not pass that snapshot to Raft. A leader may then have entries 100 to 900 in memory, and only 700 to 900 on disk.
 import { type FollowerPosition, type LogIndex, members, type RaftNode } from "../../../raft/index.ts";
 import { DISK_LOG_BYTES_MIN } from "../../mvcc/index.ts";
 import type { Wal, Work } from "../../wal/index.ts";
@@ -38,6 +42,10 @@ export interface CompactionLimits {
   readonly singleMemberLogBytesMax?: number;
   /** The store's memory budget. If it is absent or 0, the heap usage of the entries is not limited. */
   readonly memoryBytesMax?: number;
+  /** The log may have this size however little disk space is free. */
+  readonly diskLogBytesMin?: number;
+  /** If false, the disk limit applies only to the WAL, and not to the entries in memory. */
+  readonly compactsUnderPressure?: boolean;
 }
 
 export interface StoreInUse {
@@ -50,6 +58,12 @@ export interface StoreInUse {
   readonly freeBytes: number;
 }
 
+/** The work that saves a snapshot. Call `done` when the work has finished. */
+interface SnapshotWork {
+  readonly work: Work;
+  readonly done: () => void;
+}
+
 export class LogCompactor {
   private readonly node: RaftNode;
   private readonly wal: Wal;
@@ -59,6 +73,8 @@ export class LogCompactor {
   private readonly followers: ActiveFollowers;
   /** The index of the last snapshot that this compactor saved. */
   private savedIndex: LogIndex = 0;
+  /** The index of the last snapshot that it passed to Raft. It is below `savedIndex` after the WAL was trimmed. */
+  private compactedIndex: LogIndex = 0;
   private ticksUntilRetry = 0;
 
   constructor(
@@ -80,13 +96,48 @@ export class LogCompactor {
     if (this.ticksUntilRetry > 0) this.ticksUntilRetry--;
   }
 
-  /** Returns the work that saves the next snapshot, if one is due. Call `done` when the work has finished. */
-  start(state: StoreInUse): { readonly work: Work; readonly done: () => void } | undefined {
+  /** Returns the work that saves the next snapshot, if one is due. */
+  start(state: StoreInUse): SnapshotWork | undefined {
+    if (this.limits.compactsUnderPressure !== false) return this.compact(state);
+    return this.compact({ ...state, freeBytes: Number.POSITIVE_INFINITY }) ?? this.trimWal(state);
+  }
+
+  /** Compacts the log in memory and on disk, if that is due. */
+  private compact(state: StoreInUse): SnapshotWork | undefined {
     const { engine, durableIndex, freeBytes } = state;
     const exceededLimit = this.limitExceededAfter(this.node.firstIndex - 1, freeBytes);
     const index = this.target(state, { isLarge: exceededLimit !== undefined });
     if (index === undefined || this.ticksUntilRetry > 0) return undefined;
+    if (exceededLimit?.kind === "size" && exceededLimit.bytes < this.limits.logBytesMax)
+      this.observer.limitReached?.("single-member log");
     const ref = encodeSnapshotRef({ engine, appliedIndex: durableIndex });
+    const dropEntries = (): void => {
+      this.compactedIndex = index;
+      if (exceededLimit !== undefined) this.reportOverruns(index, exceededLimit);
+      // A follower may have become active again while the snapshot was being saved.
+      const isForced = exceededLimit !== undefined || this.mustDropFirstEntry(state);
+      const keepEntries = isForced ? 0 : Math.max(0, index - this.lastUnneeded());
+      this.node.compact({ index, state: ref, keepEntries });
+    };
+    if (index > this.savedIndex) return this.save(index, ref, dropEntries);
+    dropEntries(); // a snapshot on disk already covers them
+    return undefined;
+  }
+
+  /** Releases at least half of the WAL's entries if they exceed the disk limit. */
+  private trimWal({ engine, durableIndex, freeBytes }: StoreInUse): SnapshotWork | undefined {
+    // Only whole segments can be deleted.
+    if (this.wal.tail.isOnlySegment || this.ticksUntilRetry > 0) return undefined;
+    const firstIndex = Math.max(this.savedIndex + 1, this.node.firstIndex);
+    if (this.node.logBytesAfter(firstIndex - 1) <= this.diskBytesMax(freeBytes)) return undefined;
+    const wanted = Math.min(durableIndex, this.node.lastApplied, this.halvingIndex(firstIndex));
+    const index = this.snapshotIndex(wanted, firstIndex);
+    if (index === undefined) return undefined;
+    this.observer.limitReached?.("log on disk");
+    return this.save(index, encodeSnapshotRef({ engine, appliedIndex: durableIndex }));
+  }
+
+  private save(index: LogIndex, ref: Uint8Array, onSaved?: () => void): SnapshotWork {
     const work = this.wal.saveSnapshot(this.node.snapshotAt({ index, state: ref }));
     this.observer.savingSnapshot?.();
     const done = (): void => {
@@ -99,11 +150,7 @@ export class LogCompactor {
       }
       this.observer.savedSnapshot?.();
       this.savedIndex = index;
-      if (exceededLimit !== undefined) this.reportOverruns(index, exceededLimit);
-      // A follower may have become active again while the snapshot was being saved.
-      const isForced = exceededLimit !== undefined || this.mustDropFirstEntry(state);
-      const keepEntries = isForced ? 0 : Math.max(0, index - this.lastUnneeded());
-      this.node.compact({ index, state: ref, keepEntries });
+      onSaved?.();
     };
     return { work, done };
   }
@@ -119,7 +166,12 @@ export class LogCompactor {
     const wanted = isLarge ? this.targetBySize(freeBytes) : this.targetByCount();
     if (wanted === undefined) return undefined;
     const index = Math.min(compactable, wanted);
-    if (index <= this.savedIndex) return undefined;
+    if (index <= this.compactedIndex) return undefined;
+    return this.snapshotIndex(index, firstIndex);
+  }
+
+  /** Returns `index` if a log that starts at `firstIndex` can have a snapshot there. */
+  private snapshotIndex(index: LogIndex, firstIndex: LogIndex): LogIndex | undefined {
     // A member that joined later doesn't know the voters from before it was added. A snapshot must not say that there
     // were none.
     return index >= firstIndex && members(this.node.membershipAt(index)).length > 0 ? index : undefined;
@@ -155,13 +207,17 @@ export class LogCompactor {
    * the limits.
    */
   private targetBySize(freeBytes: number): LogIndex {
-    const { firstIndex, lastApplied } = this.node;
-    const keptCount = Math.min(this.limits.keepEntries, Math.floor((lastApplied - firstIndex) / 2));
     const affordableIndexes = this.followers
       .poll()
       .map((follower) => this.resumeIndexOf(follower))
-      .filter((index) => index > this.savedIndex && this.limitExceededAfter(index, freeBytes) === undefined);
-    return Math.min(lastApplied - keptCount, ...affordableIndexes);
+      .filter((index) => index > this.compactedIndex && this.limitExceededAfter(index, freeBytes) === undefined);
+    return Math.min(this.halvingIndex(this.node.firstIndex), ...affordableIndexes);
+  }
+
+  /** Returns an index that leaves at most half of the applied entries from `firstIndex` on. */
+  private halvingIndex(firstIndex: LogIndex): LogIndex {
+    const { lastApplied } = this.node;
+    return lastApplied - Math.min(this.limits.keepEntries, Math.floor((lastApplied - firstIndex) / 2));
   }
 
   /**
@@ -178,7 +234,7 @@ export class LogCompactor {
   private limitExceededAfter(index: LogIndex, freeBytes: number): LogLimit | undefined {
     const { snapshotCount, keepEntries, memoryBytesMax = 0 } = this.limits;
     const logBytesMax = this.currentLogBytesMax();
-    const diskBytesMax = Math.max(DISK_LOG_BYTES_MIN, FREE_SHARE * (freeBytes - this.wal.reserveBytes));
+    const diskBytesMax = this.diskBytesMax(freeBytes);
     const bytes = Math.min(logBytesMax, diskBytesMax);
     if (this.node.logBytesAfter(index) > bytes) return { kind: diskBytesMax < logBytesMax ? "disk" : "size", bytes };
     const extraEntries = this.node.lastApplied - index - snapshotCount - keepEntries;
@@ -186,6 +242,11 @@ export class LogCompactor {
     if (heapBytesMax > 0 && extraEntries * ENTRY_HEAP_BYTES > heapBytesMax)
       return { kind: "memory", bytes: heapBytesMax };
     return undefined;
+  }
+
+  private diskBytesMax(freeBytes: number): number {
+    const { diskLogBytesMin = DISK_LOG_BYTES_MIN } = this.limits;
+    return Math.max(diskLogBytesMin, FREE_SHARE * (freeBytes - this.wal.reserveBytes));
   }
 
   private currentLogBytesMax(): number {
