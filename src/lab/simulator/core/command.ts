@@ -18,9 +18,28 @@ export interface CoreCommand {
 
 const KINDS: readonly WriteKind[] = ["put", "append", "cas"];
 const HEADER_BYTES = 7;
+const KEY_MAX = 0xffff;
 
 export function isWriteKind(kind: string): kind is WriteKind {
   return KINDS.some((known) => known === kind);
+}
+
+/**
+ * Names the field of a write that the core cannot store, and its allowed values. Returns undefined for a valid write.
+ * A line break separates the two values of a cas.
+ */
+export function encodingProblem({
+  kind,
+  key,
+  value,
+  expected,
+}: Omit<CoreCommand, "client" | "seq">): string | undefined {
+  const beyondLatin1 = /[\u0100-\uffff]/;
+  if (key > KEY_MAX) return `key: must be a whole number from 0 to ${KEY_MAX}`;
+  if (beyondLatin1.test(value)) return "value: must contain only Latin-1 characters";
+  if (kind === "cas" && beyondLatin1.test(expected)) return "expected: must contain only Latin-1 characters";
+  if (kind === "cas" && value.includes("\n")) return "value: must not contain a line break in a cas";
+  return undefined;
 }
 
 export function encodeCommand({ client, seq, kind, key, value, expected }: CoreCommand): Uint8Array {

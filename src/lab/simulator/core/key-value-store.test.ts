@@ -63,3 +63,10 @@ test("a core command survives an encoding round trip", () => {
     assert.deepEqual(decodeCommand(Uint8Array.from(encodeCommand(command))), command);
   }
 });
+
+test("a snapshot preserves values with line breaks", () => {
+  const store = new KeyValueStore();
+  const value = "a\n\n1=\0n\0z\0\n";
+  store.apply({ client: 0, seq: 1, kind: "put", key: 1, value, expected: "" });
+  assert.equal(KeyValueStore.decode(store.encode()).get(1), value);
+});
