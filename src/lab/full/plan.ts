@@ -56,7 +56,7 @@ export interface AppPlan {
 }
 
 export interface RunPlan {
-  readonly cluster: Required<Pick<SeedOptions, "size" | "config" | "api" | "hasSecret">>;
+  readonly cluster: Required<Pick<SeedOptions, "size" | "config" | "api" | "hasSecret" | "freeSpace">>;
   /**
    * The run has no faults, leader changes, membership changes or token key rotations. No call may then fail, and no
    * lease may be lost.
@@ -114,13 +114,16 @@ type ReplicaLimits = NonNullable<MemberConfig["replicaLimits"]>;
 /** Each of these limits makes a small store exercise a code path that otherwise needs a large store or a long run. */
 const SMALL_LIMITS: readonly ReplicaLimits[] = [
   { stepUnits: 50 },
-  { compactedRecords: 2 },
+  { compactedRecords: 2, compactionBatchChunks: 3 },
   { syncedEvents: 4 },
   { announcedEventsMax: 1 },
   { watchStreamBytesMax: 256 },
-  { commitRows: 8 },
+  { commitRows: 8, commitBytes: 100 },
   { leaseCheckpointMs: 1500 },
 ];
+
+/** Low enough to delay appends, but not to reject snapshots, because the cycle continues after the faults end. */
+const VARYING_SPACE = { everyMs: 700, bytes: [38e6, 38e6, 100e6, 1e9] };
 
 const SHORT_DIAL_TIMEOUTS = { dialTimeoutMs: 1000, dialKeepAliveTimeMs: 150, dialKeepAliveTimeoutMs: 300 };
 const LONG_DIAL_TIMEOUTS = { dialTimeoutMs: 3000, dialKeepAliveTimeMs: 500, dialKeepAliveTimeoutMs: 700 };
@@ -158,6 +161,7 @@ export function generatePlan(seed: string, size: number | undefined): RunPlan {
     cluster: {
       size: size ?? randomSize,
       hasSecret: random.chance(0.15),
+      freeSpace: !isFaultFree && new Prng(`${seed}/free space`).chance(0.3) ? VARYING_SPACE : undefined,
       config: {
         replicaLimits: randomReplicaLimits(random, { isLarge, shortage }),
         electionTimeoutMs: isFaultFree || random.chance(0.4) ? 1000 : 500,

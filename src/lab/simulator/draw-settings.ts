@@ -10,7 +10,7 @@
 // - Processes: One node, a majority or all nodes crash at any step. Nodes are paused, and `members` can pause all nodes
 //   at once. Notifications that the leader has died can be late or false.
 // - Disks: A power failure loses, tears or corrupts unsynced writes. An fsync can be slow or fail, and a whole disk can
-//   be lost. `members` also simulates bit errors on reads and lost store commits.
+//   be lost. `members` also simulates bit errors on reads, lost store commits and low free space.
 // - Combined faults: Messages of one type are delayed until a retry, a leader change or a restart has made them stale,
 //   and are then delivered while new requests are in progress. A disk stalls while the cluster keeps committing, and
 //   then loses power.
@@ -20,6 +20,7 @@
 //   `members`, the operator also compacts the history and upgrades members.
 import { Prng } from "../../base/index.ts";
 import { NEWEST_VERSION } from "../../db/replica/index.ts";
+import { randomFreeSpace } from "./database/free-space.ts";
 import { logUniform } from "./faults/distributions.ts";
 import {
   type ClientSettings,
@@ -54,7 +55,27 @@ export function generateSettings(seed: string, { system, voters }: FixedSettings
       ? withStreams(new Prng(`${seed}/lanes`), randomMembersSettings(prng, seed))
       : randomCoreSettings(prng, seed);
   const settings = withCalls(new Prng(`${seed}/call rates`), withDeathNotices(new Prng(`${seed}/deaths`), base));
-  return voters === undefined ? settings : resized(settings, voters);
+  const limited = withStorageLimits(new Prng(`${seed}/storage limits`), settings);
+  const isSingleMember = system === "members" && new Prng(`${seed}/single member`).chance(0.1);
+  const size = voters ?? (isSingleMember ? 1 : undefined);
+  return size === undefined ? limited : resized(limited, size);
+}
+
+/** Lowers the sizes at which the store and the log divide their work, and gives some seeds little free disk space. */
+function withStorageLimits(prng: Prng, settings: RunSettings): RunSettings {
+  const { database } = settings;
+  if (database === undefined) return settings;
+  const limits = {
+    ...database.limits,
+    ...(prng.chance(0.5) && { commitBytes: prng.pick([1, 100, 1000]) }),
+    ...(prng.chance(0.5) && { compactionBatchChunks: prng.pick([1, 2, 5]) }),
+    singleMemberLogBytesMax: prng.pick([100, 500]),
+    diskLogBytesMin: prng.pick([200, 1000]),
+  };
+  return {
+    ...settings,
+    database: { ...database, limits, ...(prng.chance(0.3) && { freeSpace: randomFreeSpace(prng) }) },
+  };
 }
 
 /**

@@ -11,6 +11,7 @@ export {
 } from "./coverage.ts";
 export { describeCommand } from "./database/commands.ts";
 export type { DatabaseSystem } from "./database/database-system.ts";
+export { type FreeSpaceCycle, freeBytesAt } from "./database/free-space.ts";
 export type { PendingCallbacks, SimulatedMember } from "./database/member.ts";
 export { generateSettings, type SystemName } from "./draw-settings.ts";
 export { EventQueue } from "./event-queue.ts";

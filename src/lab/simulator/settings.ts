@@ -3,6 +3,7 @@
 
 import type { PeerMessage, ReplicaLimits } from "../../db/replica/index.ts";
 import type { Message, RaftOptions } from "../../raft/index.ts";
+import type { FreeSpaceCycle } from "./database/free-space.ts";
 import type { TimedStep } from "./faults/decisions.ts";
 
 /** Message types that can be held back entirely while the cluster still elects a leader and commits. */
@@ -81,6 +82,8 @@ export interface DatabaseSettings {
   readonly limits: Partial<ReplicaLimits>;
   /** Overrides of the limits, by node. */
   readonly ownLimits?: Readonly<Record<string, Partial<ReplicaLimits>>>;
+  /** The free disk space until the faults end. By default, it is unlimited and never measured. */
+  readonly freeSpace?: FreeSpaceCycle;
   /** The size of a log segment. */
   readonly segmentBytes: number;
   /** The duration of background work on the disk. */

@@ -23,6 +23,7 @@ import { joinBugs } from "./joins.ts";
 import { keyQueueBugs } from "./key-queues.ts";
 import { lateResponseBugs } from "./late-responses.ts";
 import { leaseBugs } from "./leases.ts";
+import { limitBugs } from "./limits.ts";
 import { logBugs } from "./logs.ts";
 import { wholeMemberBugs } from "./members.ts";
 import { membershipBugs } from "./memberships.ts";
@@ -59,6 +60,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...leaseBugs,
   ...wholeMemberBugs,
   ...logBugs,
+  ...limitBugs,
   ...blindRaftBugs,
   ...lateResponseBugs,
   ...clientAndApiBugs,

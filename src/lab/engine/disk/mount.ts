@@ -5,7 +5,7 @@ import type { FileSystem } from "../../../db/adapters/files/index.ts";
 import { sleep } from "../../../db/member/index.ts";
 import { IncompatibleError } from "../../../db/wal/index.ts";
 import type { StorageAdapters } from "../../../server/start/index.ts";
-import { MachineDisk, MemoryEngines } from "../../simulator/index.ts";
+import { type FreeSpaceCycle, freeBytesAt, MachineDisk, MemoryEngines } from "../../simulator/index.ts";
 import type { Incarnation } from "../incarnation.ts";
 import { SEGMENT_BYTES, steppedLogDisk, withMaintenance } from "./log-disk.ts";
 import type { OpaqueFile, VirtualFiles } from "./virtual-files.ts";
@@ -80,6 +80,7 @@ export function mountFiles(
 
 interface StorageOptions extends Pick<StorageAdapters, "scheduler"> {
   readonly pace: DiskTiming;
+  readonly freeSpace?: FreeSpaceCycle | undefined;
   /** See withMaintenance. */
   readonly storeBytes: () => number;
 }
@@ -91,7 +92,7 @@ interface StorageOptions extends Pick<StorageAdapters, "scheduler"> {
 export function mountStorage(
   disk: VirtualFiles,
   incarnation: Incarnation,
-  { scheduler, pace, storeBytes }: StorageOptions,
+  { scheduler, pace, storeBytes, freeSpace }: StorageOptions,
 ): StorageAdapters {
   const { random } = incarnation;
   const { condition = { logDelayMs: 0, storeHangs: false } } = pace;
@@ -144,7 +145,25 @@ export function mountStorage(
         flushing.cancel();
         if (!incarnation.isDead) engines.prepareFlush()();
       };
-      return { ...withMaintenance(engines, storeBytes), close };
+      return {
+        ...withMaintenance(engines, storeBytes),
+        ...(freeSpace && freeSpaceQueries(freeSpace, incarnation, pace)),
+        close,
+      };
+    },
+  };
+}
+
+/** Lets engines report their free space. A query in the background takes as long as a sync. */
+function freeSpaceQueries(cycle: FreeSpaceCycle, incarnation: Incarnation, pace: DiskTiming) {
+  const offset = incarnation.random.integer({ from: 1, to: cycle.bytes.length });
+  const freeBytes = (): number => freeBytesAt(cycle, incarnation.now(), offset);
+  return {
+    freeBytes,
+    async freeSpace() {
+      const bytes = freeBytes();
+      await sleep(incarnation, pace.randomSyncMs(incarnation.random));
+      return { freeBytes: bytes, usableBytes: bytes };
     },
   };
 }

@@ -16,6 +16,7 @@ export interface ClusterOptions {
   /** Overrides SERVE_DEFAULTS. */
   readonly config?: Partial<MemberConfig> | undefined;
   readonly api?: ApiSettings | undefined;
+  readonly freeSpace?: MemberContext["freeSpace"];
   /** Whether the members authenticate each other with a shared secret. */
   readonly hasSecret?: boolean | undefined;
   /** Whether to check the peer transport's invariants. A violation fails the run with RuleBroken. */
@@ -30,12 +31,21 @@ export class VirtualCluster {
   readonly #byId = new Map<MemberId, VirtualMember>();
 
   constructor(peers: PeerNetwork, spawn: MemberContext["spawn"], options: ClusterOptions) {
-    const { size = 3, config, api = {}, hasSecret = false, judgesTransport = false } = options;
+    const { size = 3, config, freeSpace, api = {}, hasSecret = false, judgesTransport = false } = options;
     const { timeline } = peers.tcp.network;
     const tracer = timeline.journal.isTraced ? new StateTracer(timeline) : undefined;
     const transportJudge = judgesTransport ? new TransportJudge(peers) : undefined;
     this.connectionFaults = new ConnectionFaults(peers, transportJudge);
-    this.#context = { peers, spawn, tracer, transportJudge, config, api, secret: hasSecret ? PEER_SECRET : undefined };
+    this.#context = {
+      peers,
+      spawn,
+      tracer,
+      transportJudge,
+      config,
+      freeSpace,
+      api,
+      secret: hasSecret ? PEER_SECRET : undefined,
+    };
     const token = config?.initialClusterToken ?? SERVE_DEFAULTS.initialClusterToken;
     const names = Array.from({ length: size }, (_, at) => `m${at + 1}`);
     for (const name of names) this.#add(name, deriveMemberId([peerUrlOf(name)], token), { names, state: "new" });

@@ -12,7 +12,8 @@ import { type ServerExit, type ServerOptions, VirtualServer } from "./server.ts"
 import type { StateTracer } from "./state-tracer.ts";
 
 /** The parts that the members of a cluster share. */
-export interface MemberContext extends Pick<ServerOptions, "peers" | "transportJudge" | "secret" | "api"> {
+export interface MemberContext
+  extends Pick<ServerOptions, "peers" | "transportJudge" | "secret" | "api" | "freeSpace"> {
   readonly spawn: (definition: ProcessDefinition) => VirtualProcess;
   readonly config: Partial<MemberConfig> | undefined;
   /** Undefined if no trace is recorded. */

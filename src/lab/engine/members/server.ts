@@ -22,6 +22,7 @@ import {
   ServerConfigError,
   type StartEvents,
 } from "../../../server/start/index.ts";
+import type { FreeSpaceCycle } from "../../simulator/index.ts";
 import { RuleBroken } from "../../simulator/index.ts";
 import { type DiskTiming, type FileChange, mountFiles, mountStorage, withFaultyRelease } from "../disk/mount.ts";
 import type { VirtualFiles } from "../disk/virtual-files.ts";
@@ -40,6 +41,8 @@ export interface ServerOptions {
   readonly secret: ClusterSecret | undefined;
   readonly disk: VirtualFiles;
   readonly pace: DiskTiming;
+  /** The free space that the storage engines report. By default, they report none. */
+  readonly freeSpace?: FreeSpaceCycle | undefined;
   readonly peers: PeerNetwork;
   readonly transportJudge: Pick<TransportJudge, "watch"> | undefined;
   /** See withFaultyRelease. */
@@ -150,10 +153,15 @@ export class VirtualServer {
 
   #open(resources: AsyncDisposableStack): Promise<OpenedMember> {
     const { incarnation } = this;
-    const { disk, pace, peers, secret, isFaultyRelease, probe = {} } = this.#options;
+    const { disk, pace, freeSpace, peers, secret, isFaultyRelease, probe = {} } = this.#options;
     const storeBytes = (): number => this.#member?.replicated.watchable.store.sizeBytes ?? 0;
     disk.makeDirectory(DATA_LAYOUT.wal); // a real server creates this directory for its lock files
-    const adapters = mountStorage(disk, incarnation, { scheduler: this.#apiHost.scheduler, pace, storeBytes });
+    const adapters = mountStorage(disk, incarnation, {
+      scheduler: this.#apiHost.scheduler,
+      pace,
+      storeBytes,
+      freeSpace,
+    });
     return openMember(this.config, {
       runtime: runtimeOn(incarnation),
       access: { sockets: peers.socketsOn(incarnation), secret: () => secret },

@@ -12,6 +12,7 @@ import {
   type ProposalOutcome,
   Replica,
   type ReplicaLimits,
+  type ReplicaObserver,
   type RequestId,
 } from "../../../db/replica/index.ts";
 import { CorruptionError, type OpenedWal, type Recovered, Wal, type Work } from "../../../db/wal/index.ts";
@@ -33,6 +34,7 @@ import { type CrashDamage, type CrashOptions, MachineDisk } from "../machine/mac
 import { MemoryEngines } from "../machine/memory-engines.ts";
 import { misread } from "../machine/misread.ts";
 import type { DatabaseSettings } from "../settings.ts";
+import { freeBytesAt } from "./free-space.ts";
 
 /** The callbacks of pending requests, by request id. */
 export interface PendingCallbacks {
@@ -236,12 +238,17 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     const clock = incarnation % 4 === 0 ? undefined : this.previous?.replica.clockState;
     const options = { raft: { ...raft, id: this.id, seed }, incarnation, limits: this.limits, clock, createNode };
     const initialState = { wal, recovered, firstMembers: this.#firstMembers, engines: this.#engines };
-    const replica = new Replica(options, initialState, this.clock);
+    const { coverage } = this.world;
+    const observer: ReplicaObserver = {
+      limitReached: (limit) => coverage.increment(`limit reached: ${limit}`),
+      snapshotDoesNotFit: () => coverage.increment("snapshot rejected for lack of disk space"),
+    };
+    this.#engines.freeBytes = () => this.#freeBytes();
+    const replica = new Replica({ ...options, observer }, initialState, this.clock);
     if (node === undefined) throw new AssertionError("the Replica constructor did not create a Raft node");
     this.#observer?.recovered(this, replica, this.#servedIndex);
     const peers = this.#settings.knowsVersions === true ? this.world.settings.nodes.filter((id) => id !== this.id) : [];
     for (const id of peers) replica.peerConnected(memberIdOf(id), this.#settings.version, this.clock);
-    const { coverage } = this.world;
     if (replica.appliedIndex < replica.commitIndex) coverage.increment("store behind its log at a start");
     if (replica.watchable.store.compaction !== "done") coverage.increment("compaction interrupted by a crash");
     const running: MemberIncarnation = {
@@ -279,6 +286,8 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
 
   protected tick({ replica }: MemberIncarnation): void {
     this.#flushEngines();
+    if (this.#settings.freeSpace !== undefined)
+      replica.setDiskSpace({ freeBytes: this.#freeBytes(), roomBytes: Number.POSITIVE_INFINITY });
     replica.tick(this.clock);
     this.#observer?.ticked(this);
   }
@@ -300,6 +309,12 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
       }
       running.isTurnPlanned = false;
     });
+  }
+
+  #freeBytes(): number {
+    const { freeSpace } = this.#settings;
+    if (freeSpace === undefined || this.isHealed) return Number.POSITIVE_INFINITY;
+    return freeBytesAt(freeSpace, this.world.queue.now, this.number);
   }
 
   /** Returns undefined if the log reads as corrupt. The member then stays down, and the disk is unchanged. */

@@ -5,6 +5,8 @@ import { MemoryEngine } from "../../../db/mvcc/index.ts";
 import type { Engines } from "../../../db/replica/index.ts";
 
 export class MemoryEngines implements Engines {
+  /** Set by a simulation whose disks have limited space. */
+  freeBytes?: () => number;
   readonly #engines = new Map<string, MemoryEngine>();
 
   list(): readonly string[] {

@@ -142,6 +142,10 @@ const limits = z.strictObject({
   quotaBytes: limit,
   memoryBytesMax: limit,
   logBytesMax: limit,
+  singleMemberLogBytesMax: limit,
+  diskLogBytesMin: limit,
+  commitBytes: limit,
+  compactionBatchChunks: count.optional(),
   snapshotCount: limit,
   keepEntries: limit,
   commitRows: limit,
@@ -164,6 +168,12 @@ const limits = z.strictObject({
 const database = z.strictObject({
   limits: limits.optional(),
   ownLimits: z.record(z.string(), limits).optional(),
+  freeSpace: z
+    .strictObject({
+      everyMs: integerBetween(1, DAY_MS),
+      bytes: z.array(integerBetween(0, Number.MAX_SAFE_INTEGER)).min(1),
+    })
+    .optional(),
   segmentBytes: integerBetween(1024, 2 ** 30).optional(),
   backgroundMs: ms.optional(),
   flushMs: ms.optional(),

@@ -42,7 +42,10 @@ function* resetDatabaseSettings(search: Search): ShrinkSteps<void> {
       ...settings,
       database: { ...defaultDatabase, ...settings.database, ...field },
     }));
-  if (search.best.settings.database === undefined || (yield* change(defaultDatabase))) return;
+  if (search.best.settings.database === undefined) return;
+  const { freeSpace: _, ...withUnlimitedSpace } = search.best.settings.database;
+  yield* attemptSettings(search, (settings) => ({ ...settings, database: withUnlimitedSpace }));
+  if (yield* change(defaultDatabase)) return;
   for (const [name, value] of Object.entries(defaultDatabase)) yield* change({ [name]: value });
   for (const name of Object.keys(search.best.settings.database?.limits ?? {})) {
     const others = Object.entries(search.best.settings.database?.limits ?? {}).filter(([other]) => other !== name);
