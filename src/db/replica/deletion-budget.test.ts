@@ -23,3 +23,13 @@ test("DeletionBudget permits no deletions on a nearly full disk", () => {
   budget.renew(MIB, 0);
   assert.equal(budget.isExhausted, true);
 });
+
+test("a measurement in the background may miss deletions that are flushed before its result arrives", () => {
+  const budget = new DeletionBudget();
+  budget.spend(100);
+  budget.beginMeasurement(0);
+  budget.spend(50);
+  budget.recordCommit(1);
+  budget.renew(9 * MIB, 0);
+  assert.equal(budget.remaining, 256 - 150);
+});

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../../src/base/index.ts";
 import type { Work } from "../../../src/db/wal/index.ts";
-import { followerOf, leaderOf, put, started } from "./scenario.ts";
+import { followerOf, leaderOf, put, requireSameStores, started } from "./scenario.ts";
 
 const MIB = 1024 * 1024;
 const SEGMENT_BYTES = 16_384;
@@ -72,4 +72,33 @@ function largestBacklog(freeBytes: number): number {
 test("a follower limits how far its log gets ahead of its store only if its disk is nearly full", () => {
   assert.ok(largestBacklog(50 * MIB) < 20);
   assert.ok(largestBacklog(1000 * MIB) > 20);
+});
+
+/** Writes 40 segments with the leader's disk nearly full, while a follower is down. */
+function writeWithoutFollower(limits: { readonly logBytesMax?: number; readonly compactsUnderPressure?: boolean }) {
+  const cluster = started({ limits: { snapshotCount: 10_000, keepEntries: 5000, ...limits } });
+  const [leader, follower] = [leaderOf(cluster), followerOf(cluster)];
+  leader.replica.setDiskSpace({ freeBytes: 0, roomBytes: Number.POSITIVE_INFINITY });
+  cluster.cutOff(follower.id);
+  for (let number = 0; number < 40; number++) {
+    cluster.propose(leader, put(`k${number}`, "x".repeat(SEGMENT_BYTES)));
+    cluster.run(100);
+  }
+  assert.ok(leader.replica["wal"]["segments"].length < 20, "old segments are deleted");
+  cluster.heal();
+  requireSameStores(cluster);
+  const { snapshotsInstalled } = cluster;
+  leader.crash();
+  leader.start();
+  requireSameStores(cluster);
+  return snapshotsInstalled;
+}
+
+test("a leader with a nearly full disk trims its WAL, but still sends a follower the entries from memory", () => {
+  assert.equal(writeWithoutFollower({}), 0);
+});
+
+test("the entries in memory are still dropped at the size limit, or with compaction under pressure", () => {
+  assert.equal(writeWithoutFollower({ logBytesMax: 25 * SEGMENT_BYTES }), 1);
+  assert.equal(writeWithoutFollower({ compactsUnderPressure: true }), 1);
 });
