@@ -8,6 +8,8 @@ import { Client } from "../../../../src/client/index.ts";
 import { runKeelson } from "../../../support/run-program.ts";
 import type { Pod } from "../pod.ts";
 import type { Site } from "../site.ts";
+import type { Load } from "./load.ts";
+import { pacedBackup } from "./paced-backup.ts";
 
 const SLOW_LINK_RATE = "2mbit";
 /** The slow backup reads 32 KiB at this interval. */
@@ -19,6 +21,7 @@ const TIMEOUT_FLAGS = [`--dial-timeout=${TIMEOUT_MS}ms`, `--command-timeout=${TI
 
 export interface Scene {
   readonly site: Site;
+  readonly load: Load;
   /** Resolves when the load has written this multiple of a volume's size. */
   written(volumes: number): Promise<void>;
 }
@@ -26,6 +29,7 @@ export interface Scene {
 /** Each event resolves with its outcome, for the report. */
 export const ENDURANCE_EVENTS: Readonly<Record<string, (scene: Scene) => Promise<string>>> = {
   backup,
+  "backup at 1 MiB/s of writes": pacedBackup,
   "slow backup": slowBackup,
   "slow follower": slowFollower,
   defragmentation: defragment,

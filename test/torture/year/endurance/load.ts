@@ -70,9 +70,10 @@ export class Load {
     return this.#activeWriters === 0;
   }
 
-  resume(): void {
+  /** Starts the writers, which share `bytesPerSecond` equally. */
+  resume(bytesPerSecond = Number.POSITIVE_INFINITY): void {
     this.#state = "running";
-    for (const writer of this.#writers) void this.#run(writer);
+    for (const writer of this.#writers) void this.#run(writer, bytesPerSecond / SHAPES.length);
   }
 
   /** Starts no further transactions. See `isPaused`. */
@@ -98,11 +99,14 @@ export class Load {
     this.#state = "abandoned";
   }
 
-  async #run(writer: Writer): Promise<void> {
+  async #run(writer: Writer, bytesPerSecond: number): Promise<void> {
     this.#activeWriters++;
     while (this.#state === "running") {
+      const nextAt = performance.now() + (1000 * writer.putsPerTxn * writer.valueBytes) / bytesPerSecond;
       if (this.#random.chance(RANGE_DELETION_CHANCE)) await this.#deleteRange(writer);
       else await this.#put(writer);
+      while (this.#state === "running" && performance.now() < nextAt)
+        await delay(Math.min(RETRY_MS, Math.max(1, nextAt - performance.now())));
     }
     this.#activeWriters--;
   }

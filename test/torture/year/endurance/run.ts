@@ -64,7 +64,7 @@ async function playEndurance(
     liveBytes: LIVE_SHARE * quotaBytes,
     violate: (text) => site.violations.add(text),
   });
-  const scene = { site, written: (volumes: number) => awaitWrites(site, load, volumes * volumeBytes) };
+  const scene = { site, load, written: (volumes: number) => awaitWrites(site, load, volumes * volumeBytes) };
 
   let event: string | undefined;
   const takeSample = sampler(site, load);
