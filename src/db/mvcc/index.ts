@@ -51,8 +51,9 @@ export {
   RESERVE_MIB,
   ROTATION_ROOM_BYTES,
   SEGMENT_COPY_FLOOR_BYTES,
-  SNAPSHOT_RESERVE_BYTES,
+  TRANSFER_RESERVE_BYTES,
   threatensDisk,
+  threatensDiskWhileDeleting,
   WRITE_FLOOR_BYTES,
   WRITE_MARGIN_BYTES,
 } from "./storage/disk-reserve.ts";

@@ -35,6 +35,25 @@ for (const format of ["SQLITE", "LMDB"]) {
     );
   });
 
+  test(`${format}: the small commits of a compaction abort a view later than writes do`, { skip }, () => {
+    onVolume(
+      100,
+      `${setUp}
+      const remove = async () => {
+        engine.commit([{ table: "key", key, value: undefined }]);
+        await engine.flushed();
+      };
+      const view = openView();
+      await overwrite(35);
+      leave(30 * MIB);
+      await remove();
+      assert.equal(view.get("key", key)[0], 0);
+      leave(15 * MIB);
+      await remove();
+      assertAborted(view);`,
+    );
+  });
+
   test(`${format}: on a nearly full disk, only views that retain much space are aborted`, { skip }, () => {
     onVolume(
       100,

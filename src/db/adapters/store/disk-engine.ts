@@ -223,7 +223,7 @@ export class DiskEngine implements Engine {
   private async write(group: readonly PendingRows[]): Promise<void> {
     if (group.some(({ writes }) => writes.length > 0)) {
       const startedAt = performance.now();
-      this.views.beforeWrite(this.file);
+      this.views.beforeWrite(this.file, group);
       const { visible, flushed } = this.file.write(group.map(({ writes }) => writes));
       await visible;
       this.pending = this.pending.slice(group.length);

@@ -2,9 +2,10 @@
 // until it is closed. Views that are read at the pace of a client or a follower are aborted before they fill the disk.
 import { dirname } from "node:path";
 import { usableBytes } from "../../../platform/files/index.ts";
-import { threatensDisk, ViewAbortedError } from "../../mvcc/index.ts";
+import { threatensDisk, threatensDiskWhileDeleting, ViewAbortedError } from "../../mvcc/index.ts";
 import { knownFreeBytes } from "../../replica/index.ts";
 import type { DiskView } from "./disk-view.ts";
+import type { PendingRows } from "./pending-rows.ts";
 import type { StoreFile } from "./store-file.ts";
 
 const MIB = 1024 * 1024;
@@ -43,8 +44,8 @@ export class OpenViews {
   }
 
   /** Aborts the views that could fill the disk. Call it before each transaction. */
-  beforeWrite(file: StoreFile): void {
-    this.abortIfDiskIsLow(file);
+  beforeWrite(file: StoreFile, transaction: readonly PendingRows[]): void {
+    this.abortIfDiskIsLow(file, transaction);
     for (const state of this.views.values()) if (state.file === file) state.status = "outdated";
   }
 
@@ -53,7 +54,7 @@ export class OpenViews {
   }
 
   /** Aborts all views that retain space, because SQLite can empty its WAL only when the last of them is closed. */
-  private abortIfDiskIsLow(writtenFile: StoreFile): void {
+  private abortIfDiskIsLow(writtenFile: StoreFile, transaction: readonly PendingRows[]): void {
     const retaining = [...this.views].filter(([, state]) => state.isAbortable && state.status !== "current");
     if (retaining.length === 0) return;
     const retained = { growthBytes: 0, deletedBytes: 0 };
@@ -63,7 +64,8 @@ export class OpenViews {
       else retained.growthBytes += file.viewGrowthBytes();
     }
     const freeBytes = freeBytesAfterCheckpoint(writtenFile);
-    if (!threatensDisk(retained, freeBytes)) return;
+    const isThreat = transaction.some(addsRecords) ? threatensDisk : threatensDiskWhileDeleting;
+    if (!isThreat(retained, freeBytes)) return;
     const retainedMib = Math.ceil((retained.growthBytes + retained.deletedBytes) / MIB);
     const error = new ViewAbortedError(
       `slow transfers kept ${retainedMib} MiB of the member's disk space in use, and only ${Math.floor(freeBytes / MIB)} MiB were free`,
@@ -71,6 +73,10 @@ export class OpenViews {
     for (const [view] of retaining) view.abort(error);
     this.onAbort?.(error);
   }
+}
+
+function addsRecords({ writes }: PendingRows): boolean {
+  return writes.some(({ table, value }) => table === "key" && value !== undefined);
 }
 
 function freeBytesAfterCheckpoint(file: StoreFile): number {

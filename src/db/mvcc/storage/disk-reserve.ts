@@ -50,8 +50,8 @@ export const CONCURRENT_SEGMENTS = 3;
 export const RESERVE_MIB = 40;
 export const RESERVE_BYTES = RESERVE_MIB * MIB;
 
-/** The space that an incoming snapshot leaves for a log segment, and for a commit of the store in use. */
-export const SNAPSHOT_RESERVE_BYTES = 20 * MIB;
+/** The space that snapshots and backups leave for a log segment, and for a commit of the store in use. */
+export const TRANSFER_RESERVE_BYTES = 20 * MIB;
 
 /** The free space that a full-size log segment needs at startup. */
 export const FULL_SEGMENT_BYTES = 17 * MIB;
@@ -96,4 +96,14 @@ export interface RetainedSpace {
 export function threatensDisk({ growthBytes, deletedBytes = 0 }: RetainedSpace, freeBytes: number): boolean {
   if (growthBytes > freeBytes) return true;
   return freeBytes < RESERVE_BYTES && growthBytes + deletedBytes > freeBytes / 4;
+}
+
+/**
+ * The rule for a transaction that adds no records, as in a compaction. On a low disk, a compaction divides each commit
+ * of about RESERVE_BYTES into smaller ones. That must not abort a backup that would survive the undivided commit, so
+ * this much growth is disregarded, as long as a log segment and a commit still fit.
+ */
+export function threatensDiskWhileDeleting(retained: RetainedSpace, freeBytes: number): boolean {
+  const ignoredBytes = freeBytes < TRANSFER_RESERVE_BYTES ? 0 : Math.min(retained.growthBytes, RESERVE_BYTES);
+  return threatensDisk({ ...retained, growthBytes: retained.growthBytes - ignoredBytes }, freeBytes + ignoredBytes);
 }

@@ -3,7 +3,7 @@
 // The leader does not announce the size of its store, so the free space is checked before each chunk. If it runs low,
 // the follower deletes the partial store. It accepts the next transfer when more space is free, or after a long pause,
 // because the leader's store may have shrunk.
-import { COMMIT_BYTES, SNAPSHOT_RESERVE_BYTES } from "../../mvcc/index.ts";
+import { COMMIT_BYTES, TRANSFER_RESERVE_BYTES } from "../../mvcc/index.ts";
 import type { Engines } from "../engines.ts";
 import type { ReplicaObserver } from "../observer.ts";
 
@@ -44,7 +44,7 @@ export class ReceiverSpace {
     if (this.isShort && stillLacksSpace) return false;
     this.shortage = undefined;
     this.transfer = { freeBytesAtStart: freeBytes, receivedBytes: 0 };
-    // An empty chunk fits exactly if SNAPSHOT_RESERVE_BYTES are free. Otherwise `admitChunk` records the shortage.
+    // An empty chunk fits exactly if TRANSFER_RESERVE_BYTES are free. Otherwise `admitChunk` records the shortage.
     return this.admitChunk({ bytes: 0, unflushedCommits: 0 }) === "fits";
   }
 
@@ -56,7 +56,7 @@ export class ReceiverSpace {
     const { freeBytesAtStart, receivedBytes } = this.transfer;
     // The unflushed commits, the commit that is being filled and this chunk have yet to reach the disk.
     const unwrittenBytes = Math.min(receivedBytes, (chunk.unflushedCommits + 1) * COMMIT_BYTES) + chunk.bytes;
-    const requiredBytes = STORED_FACTOR * unwrittenBytes + SNAPSHOT_RESERVE_BYTES;
+    const requiredBytes = STORED_FACTOR * unwrittenBytes + TRANSFER_RESERVE_BYTES;
     const freeBytes = this.freeBytes();
     if (freeBytes >= requiredBytes) {
       this.transfer.receivedBytes += chunk.bytes;
