@@ -174,6 +174,13 @@ for (const product of PRODUCTS) {
       assert.equal((await client.getKey("consul/42"))?.text, "true");
     });
 
+    test("a Consul file without flags is imported as text with a warning, which a dry run prints too", async () => {
+      const input = JSON.stringify([{ key: "flagless", value: btoa("5432") }]);
+      for (const words of [["import", "--dry-run"], ["import"]])
+        assert.match((await run(words, input)).stderr, /warning: .*look like base64.*add "flags": 0/);
+      assert.equal((await client.getKey("flagless"))?.text, btoa("5432"));
+    });
+
     test("an import finishes after its output pipes are closed", async () => {
       await using program = new RunningProgram(KEELSON, ["import", ...flags()], { input: records("pipe/", 100) });
       program.closePipe("stdout");

@@ -59,7 +59,8 @@ export function importCommand(): Command {
 async function readEntries(file: string): Promise<readonly Entry[]> {
   if (file === "-") process.stdin.ref?.(); // reading a password from the pipe has unreferenced it
   try {
-    return parseKeyFile(await readText(file, { requiresEnd: true }));
+    const text = await readText(file, { requiresEnd: true });
+    return parseKeyFile(text, (warning) => writeStderr(`keelson: warning: ${warning}\n`));
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     const source = file === "-" ? "standard input" : printable(file);

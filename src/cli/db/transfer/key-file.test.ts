@@ -100,3 +100,18 @@ test("a text encoding error reports its line number", () => {
   for (const bytes of [Buffer.from("a\n\ncaf\xe9\nb\n", "latin1"), utf16(), utf16().swap16()])
     assert.throws(() => decodeTextFile(bytes), { line: 3 });
 });
+
+test("only undecoded values that look like Consul's cause a warning", () => {
+  const warns = (...records: object[]): boolean => {
+    const warnings: string[] = [];
+    const text = JSON.stringify(records.map((record, index) => ({ key: `k${index}`, ...record })));
+    parseKeyFile(text, (warning) => warnings.push(warning));
+    return warnings.length > 0;
+  };
+  const value = btoa("5432");
+  for (const other of [{ value: "" }, { value: "/w==" }, { value: `${value}\n` }, { value, flags: 0 }])
+    assert.ok(warns({ value }, other));
+  assert.ok(!warns({ value: "true" }, { value: "prod" }));
+  assert.ok(!warns({ value }, { value: "db.example.com" }));
+  assert.ok(!warns({ value: btoa(value), flags: 0 }, { value_base64: btoa(value) }));
+});

@@ -40,10 +40,14 @@ export function formatRecord({ key, value }: Pick<KeyValue, "key" | "value">): s
   return `{${formatField("key", key)},${formatField("value", value)}}\n`;
 }
 
-/** Parses and validates a whole input. Throws InputError with the line of the first error. */
-export function parseKeyFile(text: string): readonly Entry[] {
+/**
+ * Parses and validates a whole input. Throws InputError with the line of the first error. If records without "flags"
+ * seem to have Consul's base64 values, they are still read as text, and `warn` receives an explanation.
+ */
+export function parseKeyFile(text: string, warn?: (warning: string) => void): readonly Entry[] {
+  const ambiguous: Entry[] = [];
   const entries = new Map<string, Entry>();
-  for (const entry of parseEntries(text)) {
+  for (const entry of parseEntries(text, ambiguous)) {
     const { key, line } = entry;
     const mapKey = key.toString("latin1");
     const first = entries.get(mapKey);
@@ -53,6 +57,11 @@ export function parseKeyFile(text: string): readonly Entry[] {
       throw new InputError(`more than ${IMPORT_KEYS_MAX} keys, which is the limit; split the input`, { line });
     entries.set(mapKey, entry);
   }
+  const [first] = ambiguous;
+  if (first !== undefined && looksEncoded(ambiguous))
+    warn?.(
+      `the values of ${formatKeyCount(ambiguous.length)}, starting with ${describeEntry(first)}, look like base64, but are imported as text without decoding; if the file was written for Consul, add "flags": 0 to each record, and import it again`,
+    );
   return [...entries.values()];
 }
 
@@ -72,13 +81,33 @@ function formatField(name: string, bytes: Uint8Array): string {
   return `"${name}":${printable(JSON.stringify(buffer.toString()))}`;
 }
 
-function* parseEntries(text: string): Generator<Entry> {
+/**
+ * Whether all values are base64, and at least half of them encode printable text. Words such as "true" and "prod" are
+ * valid base64 too, but decode to binary data.
+ */
+function looksEncoded(entries: readonly Entry[]): boolean {
+  let texts = 0;
+  for (const { value } of entries) {
+    // Consul accepts the line breaks that the base64 command inserts.
+    const bytes = decodeBase64(value.toString("latin1").replaceAll(/[\r\n]/g, ""));
+    if (bytes === undefined) return false;
+    if (bytes.length > 0 && isUtf8(bytes) && !/[^\P{Cc}\t\r\n]/u.test(bytes.toString())) texts++;
+  }
+  return texts >= entries.length / 2;
+}
+
+/** Also appends to `ambiguous` the non-empty records that have only "key" and "value", which Consul accepts too. */
+function* parseEntries(text: string, ambiguous: Entry[]): Generator<Entry> {
   try {
     for (const { json, line } of splitJsonRecords(text)) {
       const object = atLine(line, () => requireObject(JSON.parse(json)));
       if ("header" in object || "kvs" in object) yield* responseEntries(object, json, line);
       else if ("flags" in object) yield atLine(line, () => consulEntry(object, json, line), CONSUL_ERROR_PREFIX);
-      else yield atLine(line, () => recordEntry(object, json, line));
+      else {
+        const entry = atLine(line, () => recordEntry(object, json, line));
+        if (object["key"] && object["value"] && !("lease" in object)) ambiguous.push(entry);
+        yield entry;
+      }
     }
   } catch (error) {
     if (!(error instanceof JsonError)) throw error;
@@ -193,11 +222,15 @@ function stringField(object: JsonObject, name: string): string {
 }
 
 function base64Field(object: JsonObject, name: string): Buffer {
-  const text = stringField(object, name);
+  const bytes = decodeBase64(stringField(object, name));
+  if (bytes === undefined) throw new InputError(`"${name}" is not standard base64 with padding`);
+  return bytes;
+}
+
+function decodeBase64(text: string): Buffer | undefined {
   const bytes = Buffer.from(text, "base64");
   // Node's decoder ignores invalid characters and truncated groups.
-  if (bytes.toString("base64") !== text) throw new InputError(`"${name}" is not standard base64 with padding`);
-  return bytes;
+  return bytes.toString("base64") === text ? bytes : undefined;
 }
 
 function nonEmptyKey(key: Buffer): Buffer {
