@@ -105,6 +105,16 @@ describe("a job under a lock", { concurrency: 3 }, () => {
     assert.equal(lock.stdout, "ready\nstarted\n");
   });
 
+  test("the end of the grace period is reported once if only newer processes remain", async () => {
+    const script = `trap 'stopped=1' TERM; echo ready; until [ "$stopped" ]; do :; done; '${STEP}' newer; exit 9`;
+    const lock = start(job("newer", script, "--grace-period=200ms"));
+    await lock.prints("ready");
+    lock.kill("SIGTERM");
+    await lock.prints("; waiting for these processes to exit", { on: "stderr" });
+    finish("newer");
+    assert.deepEqual([await lock.ended(), lock.stderr.match(/after the grace period/g)?.length], [9, 1]);
+  });
+
   for (const when of ["before", "during"]) {
     test(`a lock that is lost ${when} the grace period stops all descendants immediately`, async () => {
       const script = `trap 'echo draining' TERM; ${server} & wait; wait`;

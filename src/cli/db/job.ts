@@ -82,14 +82,16 @@ async function* terminate(
     const original = new Set(processes.map(identityOf));
     const deadlineMs = performance.now() + gracePeriodMs;
     let hasSignalledAll = false;
+    let isOverdue = false;
     while (processes.length > 0) {
       signalOnce(rootsOf(processes));
       if (!hasSignalledAll && (lockLost.aborted || gracePeriodMs === 0)) {
         hasSignalledAll = true;
         signalOnce(processes);
-      } else if (performance.now() >= deadlineMs) {
+      } else if (!hasSignalledAll && !isOverdue && performance.now() >= deadlineMs) {
+        isOverdue = true;
         const overdue = processes.filter((entry) => original.has(identityOf(entry)) && isUnsignalled(entry));
-        reportOverdue(overdue, gracePeriodMs);
+        reportOverdue({ overdue, processes }, gracePeriodMs);
         signalOnce(overdue);
       }
       yield processes;
@@ -107,10 +109,16 @@ async function* terminate(
   if (signalled.size === 0) child.kill("SIGTERM");
 }
 
-function reportOverdue(overdue: readonly ProcessEntry[], gracePeriodMs: number): void {
-  if (overdue.length === 0) return;
+function reportOverdue(
+  { overdue, processes }: Record<"overdue" | "processes", readonly ProcessEntry[]>,
+  gracePeriodMs: number,
+): void {
   const reason = `the job is still running after the grace period of ${formatDuration(gracePeriodMs)}`;
-  writeStderr(`keelson: ${reason}; sending SIGTERM to its descendants: ${formatPids(overdue)}\n`);
+  const action =
+    overdue.length > 0
+      ? `sending SIGTERM to its descendants: ${formatPids(overdue)}`
+      : `waiting for these processes to exit: ${formatPids(processes)}`;
+  writeStderr(`keelson: ${reason}; ${action}\n`);
 }
 
 function formatPids(processes: readonly ProcessEntry[]): string {
