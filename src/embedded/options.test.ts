@@ -126,3 +126,13 @@ test("a `cluster` that differs from the recorded one gives a warning", () => {
   assert.deepEqual(compare("10.0.0.2:2380"), {});
   assert.match(compare("10.0.0.9:2380").warning ?? "", /applies only at the first start/);
 });
+
+test("open warns that the data is temporary if an unknown option may have been meant as dir", (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+  const warnings = () => mock.calls.map((call) => call.arguments[0]).join();
+  prepareLaunch({});
+  prepareLaunch({ dir: "data", folder: "data" } as OpenOptions);
+  assert.doesNotMatch(warnings(), /deleted/);
+  prepareLaunch({ folder: "data" } as OpenOptions);
+  assert.match(warnings(), /folder\), so the data is deleted on close; pass dir/);
+});

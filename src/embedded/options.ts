@@ -212,12 +212,23 @@ function checkAndNormalize(given: OpenOptions<string | URL>): OpenOptions {
   // An explicit `dir: undefined` or `dir: null` is probably a mistake, such as an unset environment variable.
   if (dir === undefined && "dir" in given)
     warnOnce(`open: dir is ${given.dir}, so the data is deleted on close`, () => "; give a path, or leave dir out");
+  if (!("dir" in given)) warnOfMisnamedDir(given);
   if (tls !== undefined) checkOptions("open: tls", tls, { ca: is.anything, cert: is.anything, key: is.anything });
   if (cluster === undefined && (secret !== undefined || tls !== undefined)) {
     const option = secret === undefined ? "tls" : "secret";
     throw invalid(`${option} protects the connections between members, so it needs cluster`);
   }
   return { ...options, dir: dir && pathOf(dir), restoreFrom: restoreFrom && pathOf(restoreFrom) };
+}
+
+/** Without `dir`, any unknown option, such as `dataDir` or `path`, may have been meant as the data directory. */
+function warnOfMisnamedDir(given: object): void {
+  const unknown = Object.keys(given).filter((name) => !Object.hasOwn(RULES, name));
+  if (unknown.length === 0) return;
+  warnOnce(
+    `open: dir is not set (ignored options: ${unknown.join(", ")}), so the data is deleted on close`,
+    () => "; pass dir to keep the data",
+  );
 }
 
 function givenFlags({ flags = {} }: OpenOptions): Flags {
