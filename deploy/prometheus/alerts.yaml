@@ -32,7 +32,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has no leader, so it serves no writes and no linearizable reads."
+          summary: "{{ $labels.instance }} has no leader, so it serves no writes and no linearizable reads. If the other members have a leader, stop this member until it can reach them, because it can delay calls from Go clients."
 
       # Unlike KeelsonMemberDown, this also sees a member that has left service discovery.
       - alert: KeelsonPeerUnreachable

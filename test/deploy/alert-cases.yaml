@@ -57,7 +57,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: a, severity: critical }
             exp_annotations:
-              summary: "a has no leader, so it serves no writes and no linearizable reads."
+              summary: "a has no leader, so it serves no writes and no linearizable reads. If the other members have a leader, stop this member until it can reach them, because it can delay calls from Go clients."
 
   - name: KeelsonPeerUnreachable fires for a peer that has disconnected
     interval: 1m

@@ -102,6 +102,7 @@ function decideInOutage(outage: Outage, call: CallState): Decision {
   const { method, client, hasWaited } = call;
   if (!isRestartOutage(outage) || hasWaited)
     return reject(failoverError(client, method, { reason: outage.reason, reasonInTrailer: true }));
+  if (outage.isLockedOut) return { type: "wait", limitMs: GRACE.minMs }; // a longer wait cannot help
   if (client.kind === "go" && method.retry === "never")
     return client.timeoutMs === undefined ? { type: "wait", limitMs: UNRETRIED_WAIT_MS } : WAIT;
   return { type: "wait", limitMs: gracePeriodMs(outage, call) };
@@ -110,8 +111,10 @@ function decideInOutage(outage: Outage, call: CallState): Decision {
 /**
  * A member that is catching up has a leader, so another member can serve the call. But if a member has no leader yet,
  * the whole cluster may be down, and the Go client gives up a unary call after 100 attempts. Each attempt therefore
- * takes a twentieth of the remaining time. The attempts then last for nearly all of a timeout of up to five minutes,
- * and cost little if another member is healthy.
+ * takes a twentieth of the remaining time. The attempts then last for nearly all of a timeout of up to five minutes.
+ *
+ * The Go client uses all members in turn, so this delay recurs even if the other members have a quorum. A member whose
+ * peers are silent cannot tell.
  */
 function gracePeriodMs({ cause }: Outage, { method, client }: CallState): number {
   if (cause !== "no-leader-yet" || client.kind !== "go" || method.kind !== "unary") return GRACE.minMs;

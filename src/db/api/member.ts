@@ -29,6 +29,8 @@ export interface Outage {
   readonly cause: "no-leader-yet" | "catching-up" | "not-replicating" | "disk-hung" | "disk-full";
   /** One line for error messages. Defined only if the outage usually lasts until an operator intervenes. */
   readonly reason: string | undefined;
+  /** Set for "no-leader-yet" if authentication fails with so many voters that the others are not a quorum. */
+  readonly isLockedOut?: true;
 }
 
 export interface MemberAvailability {

@@ -6,7 +6,7 @@ import type { PeerMessage, ReplicaView } from "../replica/index.ts";
 import type { MemberConfig } from "./config.ts";
 import { FollowerLag } from "./follower-lag.ts";
 import { idText } from "./ids.ts";
-import type { EventLog, MemberStorage } from "./ports.ts";
+import type { EventLog, MemberPeers, MemberStorage } from "./ports.ts";
 
 /** Explanations for clients. Outages with other causes have no text of their own. */
 const REASONS: Readonly<Partial<Record<Outage["cause"], string>>> = {
@@ -24,6 +24,7 @@ interface AvailabilityParts {
   readonly disk: MemberDisk;
   readonly config: Pick<MemberConfig, "name" | "electionTimeoutMs">;
   readonly storage: Pick<MemberStorage, "memberId">;
+  readonly peers: MemberPeers & { isRejected?(member: bigint): boolean };
   readonly clock: Clock;
   readonly log: EventLog;
 }
@@ -61,11 +62,20 @@ export class Availability implements MemberAvailability {
     if (replica.leader !== undefined) this.awaitsFirstLeader = false;
     const cause = this.currentCause();
     const hasCaughtUp = this.hasCaughtUp || (cause === undefined && this.hasAppliedEarlierTerms());
-    if (cause === this.outage?.cause && hasCaughtUp === this.hasCaughtUp) return;
+    const isLockedOut = cause === "no-leader-yet" && this.isLockedOut();
+    const isSameOutage = cause === this.outage?.cause && isLockedOut === (this.outage?.isLockedOut ?? false);
+    if (isSameOutage && hasCaughtUp === this.hasCaughtUp) return;
     this.hasCaughtUp = hasCaughtUp;
     if (cause === "not-replicating") log.error(this.replacementAdvice());
-    this.outage = outageOf(cause);
+    this.outage = isLockedOut ? { cause, reason: undefined, isLockedOut } : outageOf(cause);
     for (const listener of this.listeners) listener();
+  }
+
+  private isLockedOut(): boolean {
+    const { replica, peers } = this.parts;
+    const voters = replica.voters();
+    const rejected = voters.filter((id) => peers.isRejected?.(id));
+    return rejected.length >= voters.length / 2;
   }
 
   /** Reaching the leader's commit index is not enough: a new leader's index is outdated until it commits an entry. */

@@ -315,6 +315,10 @@ export class Peers implements MemberPeers {
     return since === undefined ? undefined : this.#access.runtime.clock.now() - since;
   }
 
+  isRejected(member: bigint): boolean {
+    return this.#transport.isRejected(idText(member));
+  }
+
   askToTransfer({ leader, target }: { readonly leader: bigint; readonly target: bigint }): Promise<TransferOutcome> {
     const urls = membersOf(this.#self).find(({ id }) => id === leader)?.peerUrls ?? [];
     return requestTransfer(urls, target, this.#access);

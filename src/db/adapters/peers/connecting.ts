@@ -13,6 +13,11 @@ const LOOKUP_MS_MAX = 10_000;
 /** The timeout from the end of the DNS lookup until the handshake response. */
 const CONNECT_MS_MAX = 3000;
 
+class ConnectTimeoutError extends Error {}
+
+/** This member or its peer has rejected the other in the peer handshake. */
+export class RejectionError extends Error {}
+
 /** Destroys the socket if connecting takes too long. Returns a function that cancels the timeout. */
 export function setConnectTimeout(
   socket: net.Socket,
@@ -23,7 +28,7 @@ export function setConnectTimeout(
   const cancelTimeout = (): void => timer?.cancel();
   const startTimeout = (ms: number, problem: string): void => {
     cancelTimeout();
-    timer = clock.after(ms, () => socket.destroy(new Error(problem)));
+    timer = clock.after(ms, () => socket.destroy(new ConnectTimeoutError(problem)));
   };
   const startHandshakeTimeout = (): void => startTimeout(CONNECT_MS_MAX, "no answer in time");
   if (socketFile !== undefined || net.isIP(host) !== 0) {
@@ -35,6 +40,17 @@ export function setConnectTimeout(
   }
   socket.once("close", cancelTimeout);
   return cancelTimeout;
+}
+
+/**
+ * Whether an attempt to connect has failed because one member rejects the other. `error` is undefined if the peer has
+ * closed the connection. Directly after the TLS handshake, that is how a peer rejects an untrusted certificate, because
+ * Node cannot send a TLS alert.
+ */
+export function isRejection(error: Error | undefined, { isAfterTls }: { readonly isAfterTls: boolean }): boolean {
+  if (error instanceof RejectionError) return true;
+  if (error !== undefined && "code" in error && String(error.code).startsWith("ERR_SSL_")) return true;
+  return isAfterTls && !(error instanceof ConnectTimeoutError);
 }
 
 /** Whether every address of the host refused the connection. */

@@ -15,7 +15,13 @@ import { ByteReader, type Clock, type Timer } from "../../../base/index.ts";
 import type { NodeId } from "../../../raft/index.ts";
 import type { PeerMessage } from "../../replica/index.ts";
 import type { ClusterSecret } from "./cluster-secret.ts";
-import { describeSocketError, isConnectionRefused, setConnectTimeout } from "./connecting.ts";
+import {
+  describeSocketError,
+  isConnectionRefused,
+  isRejection,
+  RejectionError,
+  setConnectTimeout,
+} from "./connecting.ts";
 import type { FrameBudget } from "./frame-budget.ts";
 import { bodyOf, encodeFrame, FRAME_OVERHEAD_BYTES, PeerFrameReader } from "./frames.ts";
 import {
@@ -102,6 +108,8 @@ export class OutgoingLane {
   /** The address of the current attempt, and the last one at which the peer accepted. */
   private called: Address | undefined;
   private reached: Address | undefined;
+  /** The addresses at which the latest attempt ended in a rejection. */
+  private readonly rejectedAt = new Set<Address>();
   private attempt = 0;
   private state: State = "waiting";
   private socket: net.Socket | undefined;
@@ -147,6 +155,11 @@ export class OutgoingLane {
   /** Whether messages are dropped: there is no connection, and none is being made at the moment. */
   get isDown(): boolean {
     return this.route() === undefined && this.state !== "connecting";
+  }
+
+  /** Whether there is no connection because one member rejects the other, rather than because the peer is silent. */
+  get isRejected(): boolean {
+    return this.readySince === undefined && this.addresses.some((address) => this.rejectedAt.has(address));
   }
 
   /** The peer has a new address. */
@@ -235,6 +248,11 @@ export class OutgoingLane {
     const cancelConnectTimeout = setConnectTimeout(socket, address, this.clock);
     this.socket = socket;
     let problem: string | undefined = "the peer closed the connection";
+    let failure: Error | undefined;
+    let isAfterTls = false;
+    socket.once("secureConnect", () => {
+      isAfterTls = true;
+    });
     socket.on("data", (chunk) => {
       if (this.socket === socket) {
         this.lastReceivedMs = this.clock.now();
@@ -249,13 +267,18 @@ export class OutgoingLane {
       if (reader.wrong !== undefined) socket.destroy(new Error(reader.wrong));
     });
     socket.on("error", (error) => {
+      failure = error;
       problem = error === TRANSIENT ? undefined : describeSocketError(error);
       if (!isConnectionRefused(error)) return;
       this.backoffMs = Math.min(this.backoffMs, REFUSED_BACKOFF_MS_MAX);
       if (address === this.reached) this.options.onRefused?.();
     });
     socket.on("close", () => {
-      if (this.socket === socket) this.handleDisconnect(problem);
+      if (this.socket !== socket) return;
+      const isRejected = this.state === "connecting" && failure !== TRANSIENT && isRejection(failure, { isAfterTls });
+      if (isRejected) this.rejectedAt.add(address);
+      else this.rejectedAt.delete(address);
+      this.handleDisconnect(problem);
     });
   }
 
@@ -283,11 +306,13 @@ export class OutgoingLane {
     const answer = readHelloAnswer(body);
     if (answer === undefined) return void socket.destroy(new Error("the peer uses a different protocol"));
     const isUnverified = this.handshake?.proof?.isUnverified === true;
-    if (isUnverified && !("refusal" in answer)) return void socket.destroy(new Error(NO_PROOF));
+    if (isUnverified && !("refusal" in answer)) return void socket.destroy(new RejectionError(NO_PROOF));
     if ("refusal" in answer) {
       if (answer.reason === "removed" && !isUnverified) this.options.onRemoved();
       return void socket.destroy(
-        answer.reason === "transient" ? TRANSIENT : new Error(`the peer rejected the connection: ${answer.refusal}`),
+        answer.reason === "transient"
+          ? TRANSIENT
+          : new RejectionError(`the peer rejected the connection: ${answer.refusal}`),
       );
     }
     cancelConnectTimeout();
@@ -298,7 +323,7 @@ export class OutgoingLane {
   private prove(socket: net.Socket, challenge: Challenge): void {
     const { hello, proof } = this.handshake ?? {};
     const answer = hello && proof?.answer(challenge, hello);
-    if (answer === undefined) return void socket.destroy(new Error(SECRET_MISMATCH));
+    if (answer === undefined) return void socket.destroy(new RejectionError(SECRET_MISMATCH));
     if (proof?.isProven === false)
       this.logOnce(
         "warn",
@@ -318,6 +343,7 @@ export class OutgoingLane {
     const { lane, to } = this.options;
     this.state = "ready";
     this.reached = this.called;
+    this.rejectedAt.clear();
     this._readySince = this.clock.now();
     this.steadyTimer = this.clock.after(STEADY_MS, () => this.markSteady());
     this.options.onVersion(this.version);

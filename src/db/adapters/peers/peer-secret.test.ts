@@ -107,3 +107,18 @@ test("a recorded peer handshake does not contain the secret and cannot be replay
   await once(thief, "close");
   assert.match(b.log[0] ?? "", /does not match the secret of this cluster/);
 });
+
+test("a peer counts as rejected while the secrets differ, but not after it has stopped", async (t) => {
+  for (const [own, theirs] of [
+    [strict(FIRST), strict(SECOND)],
+    [undefined, strict(FIRST)],
+    [strict(FIRST), undefined],
+  ]) {
+    const [a, b] = [await start(t, "a", own), await start(t, "b", theirs)];
+    a.transport.setPeers(new Map([["b", [`http://${LOCALHOST}:${b.port}`]]]));
+    await eventually("the peer is rejected", () => a.transport.isRejected("b"));
+    b.transport.close();
+    await eventually("the peer is silent", () => !a.transport.isRejected("b"));
+    a.transport.close();
+  }
+});

@@ -178,6 +178,11 @@ export class TcpTransport {
     return this.peers.get(peer)?.urgent.silentForMs;
   }
 
+  /** Whether the peer is running, but cannot be connected because the handshake fails, as with a wrong certificate. */
+  isRejected(peer: NodeId): boolean {
+    return this.peers.get(peer)?.urgent.isRejected === true;
+  }
+
   statistics(): ReadonlyMap<NodeId, Readonly<PeerStatistics>> {
     return this.statisticsByPeer.all();
   }
