@@ -183,7 +183,8 @@ function namesOf(rules: Readonly<Record<string, ValueRule>>): readonly string[] 
   return Object.keys(rules).filter((name) => rules[name]?.isInternal !== true);
 }
 
-function warnOfOption(method: string, name: string, known: readonly string[]): void {
+/** Warns once that `method` ignores the option `name`, and suggests one of the `known` options. */
+export function warnOfOption(method: string, name: string, known: readonly string[]): void {
   warnOnce(
     `${method}: the unknown option ${JSON.stringify(name)} is ignored`,
     () => didYouMean(nearestOptions(name, known)) || `; known options: ${known.join(", ") || "none"}`,

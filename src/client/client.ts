@@ -10,6 +10,7 @@ import { CLIENT_PUT_RULES, type ClientPutOptions, putExpiring, ttlOf } from "./e
 import { withJsonIds } from "./json-ids.ts";
 import { deleteRange, put, range } from "./kv/index.ts";
 import { type Bytes, type Header, KEY_SELECTION, type KeyValue, toHeader } from "./kv/key-value.ts";
+import { rejectConditionOption } from "./kv/misplaced-parts.ts";
 import {
   DELETE_RULES,
   type DeleteOptions,
@@ -130,6 +131,7 @@ export class Client implements AsyncDisposable {
    * ```
    */
   async put(key: Bytes, value: Bytes, options: ClientPutOptions = {}): Promise<PutResult> {
+    rejectConditionOption("client.put", options);
     checkLeniently("client.put", options, CLIENT_PUT_RULES);
     const ttlSeconds = ttlOf("client.put", options);
     if (ttlSeconds !== undefined) return await putExpiring(this.connection, { key, value, ttlSeconds }, options);
@@ -197,6 +199,7 @@ export class Client implements AsyncDisposable {
    * ```
    */
   async delete(key: Bytes, options: DeleteOptions & Cancellable = {}): Promise<DeleteResult> {
+    rejectConditionOption("client.delete", options);
     checkLeniently("client.delete", options, CLIENT_DELETE_RULES);
     return await deleteRange(this.connection, toDeleteRequest(key, options), { signal: options.signal });
   }
@@ -220,6 +223,7 @@ export class Client implements AsyncDisposable {
   async update(key: Bytes, change: Change, options: UpdateOptions = {}): Promise<KeyValue | undefined> {
     checkValue("client.update", "the change", change, is.callback);
     // `ttlOf` validates `ttlSeconds`.
+    rejectConditionOption("client.update", options);
     checkLeniently("client.update", options, { ttlSeconds: is.anything, signal: is.signal });
     const ttlSeconds = ttlOf("client.update", { ttlSeconds: options.ttlSeconds });
     const { signal } = options;
@@ -278,6 +282,7 @@ export class Client implements AsyncDisposable {
    */
   async transaction<T>(action: (tx: ClientTransaction) => Promise<T> | T, options: Cancellable = {}): Promise<T> {
     checkValue("client.transaction", "the action", action, is.callback);
+    rejectConditionOption("client.transaction", options);
     return await transaction(this.#withoutOverrides(), action, { signal: signalOf("client.transaction", options) });
   }
 
@@ -409,6 +414,7 @@ export class Client implements AsyncDisposable {
    */
   async revokeLease(lease: Identified, options: Cancellable = {}): Promise<Header> {
     const id = idOf("client.revokeLease", "the lease", lease);
+    rejectConditionOption("client.revokeLease", options);
     const signal = signalOf("client.revokeLease", options);
     const { header } = await this.connection.unary(Lease.method.leaseRevoke, { ID: id }, { kind: "write", signal });
     return toHeader(header);

@@ -1,4 +1,5 @@
 // Transactions: comparisons, operations, and the builder that puts them together.
+
 import { isDeepStrictEqual, types } from "node:util";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import {
@@ -20,12 +21,14 @@ import {
   type OptionRules,
   rule,
   type ValueRule,
+  warnOfOption,
 } from "../arguments.ts";
 import { QUEUE_OPTIONS, type QueueOptions } from "../connection/call-limiter.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { commitTxn } from "./index.ts";
 import { type Bytes, KEY_SELECTION, type KeySelection, keyRange, toBytes } from "./key-value.ts";
 import { checkNesting } from "./limits.ts";
+import { rejectConditionOption, rejectDroppedParts } from "./misplaced-parts.ts";
 import {
   checkKeyOptions,
   DELETE_RULES,
@@ -141,6 +144,7 @@ export const op = {
    */
   put: (key: Bytes, value: Bytes, options: PutOperationOptions = {}): Operation => {
     rejectTtlWithoutLease("op.put", options);
+    rejectConditionOption("op.put", options);
     checkLeniently("op.put", options, PUT_RULES);
     return { request: { case: "requestPut", value: toPutRequest(key, value, options) } };
   },
@@ -157,6 +161,7 @@ export const op = {
    * @throws TypeError if an argument is invalid.
    */
   delete: (key: Bytes, options: DeleteOptions = {}): Operation => {
+    rejectConditionOption("op.delete", options);
     checkKeyOptions("op.delete", options, DELETE_RULES);
     return { request: { case: "requestDeleteRange", value: toDeleteRequest(key, options) } };
   },
@@ -194,15 +199,22 @@ const TXN_PARTS: OptionRules<TxnParts> = {
 
 /**
  * Validates the argument of `client.txn` or `op.txn`, and resolves its aliases. Throws TypeError if two names for the
- * same list have different items.
+ * same list have different items, or if an unknown name has conditions or operations that would be dropped.
  */
 export function txnPartsOf(method: string, parts: TxnParts): TxnParts {
   checkOptions(method, parts, TXN_PARTS);
-  return {
+  const lists: TxnParts = {
     when: resolveAliases(method, parts, "when"),
     do: resolveAliases(method, parts, "do"),
     otherwise: resolveAliases(method, parts, "otherwise"),
   };
+  for (const name of Object.keys(parts)) {
+    if (Object.hasOwn(TXN_PARTS, name)) continue;
+    // `{ ops, do: ops }` drops nothing, but `{ do: [put, get], Else: [get] }` does.
+    const isMisspelled = Object.hasOwn(TXN_PARTS, name.toLowerCase());
+    rejectDroppedParts(method, parts, name, isMisspelled ? [] : Object.values(lists).flat(2));
+  }
+  return lists;
 }
 
 function resolveAliases<Item>(method: string, parts: TxnParts, list: keyof TxnParts): readonly Item[] | undefined {
@@ -211,6 +223,11 @@ function resolveAliases<Item>(method: string, parts: TxnParts, list: keyof TxnPa
     const value = Reflect.get(parts, name);
     if (value === undefined || value === null) continue;
     const items = itemsOf<Item>(value);
+    const isListOfObjects = Array.isArray(value) && value.some(isObject);
+    if (name !== list && !isListOfObjects && isUnrelated(list, items, { isListGiven: found !== undefined })) {
+      warnOfOption(method, name, Object.keys(ALIASES));
+      continue;
+    }
     if (found !== undefined && !isDeepStrictEqual(found.items, items))
       throw new TypeError(
         `${method}: "${found.name}" and "${name}" name the same list, but differ; pass only one of them`,
@@ -218,6 +235,21 @@ function resolveAliases<Item>(method: string, parts: TxnParts, list: keyof TxnPa
     found ??= { name, items };
   }
   return found?.items;
+}
+
+/**
+ * Whether the value of an alias is the application's own data, as in `{ do, failure: "cannot save" }`. An invalid value
+ * that would be the only condition, or the only list of operations to run, is left for `toTxnRequest` to reject, unless
+ * it is text. Ignoring `{ if: false, then }` would write unconditionally.
+ */
+function isUnrelated(
+  list: keyof TxnParts,
+  items: readonly unknown[],
+  { isListGiven }: { readonly isListGiven: boolean },
+): boolean {
+  const flat = items.flat();
+  if (flat.length === 0 || flat.some((item) => COMPARISON.accepts(item) || OPERATION.accepts(item))) return false;
+  return isListGiven || list === "otherwise" || flat.every((item) => typeof item === "string");
 }
 
 export interface CommitOptions extends Cancellable, Pick<QueueOptions, "skipsQueue" | "queueSignal"> {}
@@ -281,6 +313,7 @@ export class Txn {
    * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async commit(options: CommitOptions = {}): Promise<TxnResult> {
+    rejectConditionOption("txn.commit", options);
     checkLeniently("txn.commit", options, COMMIT_OPTIONS);
     const { signal, skipsQueue, queueSignal } = options;
     const request = toTxnRequest({ when: this.#when, do: this.#do, otherwise: this.#otherwise });

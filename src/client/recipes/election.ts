@@ -1,10 +1,12 @@
 // Leader election: the first candidate in a wait queue leads, and its value is visible to observers.
+
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { UNNEEDED } from "../abort.ts";
 import { signalOf } from "../arguments.ts";
 import type { Cancellable, Connection } from "../connection/connection.ts";
 import { CompactedError, isOutage } from "../errors.ts";
 import { type Bytes, type Header, type KeyValue, toText } from "../kv/key-value.ts";
+import { rejectConditionOption } from "../kv/misplaced-parts.ts";
 import { compare, op, Txn } from "../kv/txn.ts";
 import type { KeptLease } from "../lease.ts";
 import { Watcher } from "../watch/watch.ts";
@@ -65,6 +67,7 @@ export class Leadership implements AsyncDisposable {
    * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async proclaim(value: Bytes, options: Cancellable = {}): Promise<void> {
+    rejectConditionOption("leadership.proclaim", options);
     const signal = signalOf("leadership.proclaim", options);
     const { key, revision } = this.#entry;
     const { succeeded } = await new Txn(this.#connection)

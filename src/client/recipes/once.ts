@@ -4,7 +4,7 @@
 // order:
 //     "skip"    create the key, run                    at most once: a crash loses the run
 //     "rerun"   lock, check the key, run, create it    until finished: a crash repeats the run
-import { checkOptions, checkValue, is, type OptionRules, rule } from "../arguments.ts";
+import { checkOptions, checkValue, is, type OptionRules, rule, warnOnce } from "../arguments.ts";
 import { compare } from "../kv/txn.ts";
 import { type Duty, runDuty } from "./duty.ts";
 import { elect } from "./elect.ts";
@@ -57,6 +57,13 @@ export async function once<T>(
   checkValue("client.once", "the job", job, is.callback);
   checkOptions("client.once", options, ONCE_OPTIONS);
   const { ifInterrupted, ttlSeconds, signal } = options;
+  if (ttlSeconds && ifInterrupted !== "rerun") {
+    const keptFor = options.keepSeconds ? "as long as keepSeconds says" : "one day, after which the job can run again";
+    warnOnce(
+      `client.once: ttlSeconds is ignored in "skip" mode, so the key is kept for ${keptFor}`,
+      () => "; use keepSeconds to change that time",
+    );
+  }
   const exists = async (): Promise<boolean> =>
     (await retryThroughOutages(client, signal, () => client.get(key, { countOnly: true, signal }))).count > 0;
   // Read first, so that callers don't write anything if the job has already run.

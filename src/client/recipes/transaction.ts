@@ -6,6 +6,7 @@
 // Calls may overlap, as in `Promise.all([tx.get("a"), tx.get("b")])`. The response to the first read determines the
 // revision, so the other reads wait for it, and are then sent together. Each read sees the writes that the function
 // made before starting that read.
+
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { checkLeniently, is } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
@@ -21,6 +22,7 @@ import {
 } from "../expiring-put.ts";
 import { type Bytes, type KeyValue, toBytes, toMapKey, toText } from "../kv/key-value.ts";
 import { withAdvice } from "../kv/limits.ts";
+import { rejectConditionOption } from "../kv/misplaced-parts.ts";
 import { checkKeyOptions, PUT_RULES } from "../kv/options.ts";
 import { compare, type Operation, op } from "../kv/txn.ts";
 import { ConflictBackoff } from "./conflict.ts";
@@ -156,6 +158,7 @@ class Attempt implements ClientTransaction {
   }
 
   put(key: Bytes, value: Bytes, options: WriteOptions = {}): void {
+    rejectConditionOption("tx.put", options);
     checkLeniently("tx.put", options, { lease: PUT_RULES.lease, ttlSeconds: is.anything });
     const ttlSeconds = ttlOf("tx.put", options);
     const lease = ttlSeconds === undefined ? undefined : newKeyLease(this.#client.connection, ttlSeconds);
@@ -164,6 +167,7 @@ class Attempt implements ClientTransaction {
   }
 
   delete(key: Bytes, options = {}): void {
+    rejectConditionOption("tx.delete", options);
     checkKeyOptions("tx.delete", options, {});
     this.#write("tx.delete", key, { value: undefined, operation: op.delete(key) });
   }
