@@ -145,10 +145,11 @@ async function grantAndWrite<Result extends PutResult | TxnResult>(
 ): Promise<Result> {
   const { signal } = options;
   const possiblyGranted = new Set(leases.map(({ id }) => id));
-  const revokeAll = () => Promise.allSettled([...possiblyGranted].map((id) => revokeLease(connection, id, {})));
+  const revokeAll = () =>
+    Promise.allSettled([...possiblyGranted].map((id) => revokeLease(connection, id, { skipsQueue: true })));
   const grant = ({ id, ttlSeconds }: KeyLease) =>
     requestLease(connection, { id, ttlSeconds, ...options }).catch((error: unknown) => {
-      // Revocations skip the client's queue, so cancelling a burst must not cause one for every queued grant.
+      // These revocations skip the client's queue, so cancelling a burst must not cause one for every queued grant.
       if (error instanceof UnsentError) possiblyGranted.delete(id);
       throwAsNotWritten(error);
     });

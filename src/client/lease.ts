@@ -10,6 +10,7 @@ import { UNNEEDED } from "./abort.ts";
 import { checkLeniently, checkValue, type Identified, idOf, is, signalOf, warnOnce } from "./arguments.ts";
 import { isWorthRetrying } from "./connection/cleanup-retries.ts";
 import type { CallOptions, Cancellable, Connection } from "./connection/connection.ts";
+import type { ReleaseOwner } from "./connection/release-order.ts";
 import type { Token } from "./connection/sign-in.ts";
 import { errorNameOf, etcdTextOf } from "./error-names.ts";
 import { closedError, IndeterminateError, rpcErrorOf } from "./errors.ts";
@@ -263,6 +264,9 @@ export class KeptLease implements AsyncDisposable {
   readonly #connection: Connection;
   readonly #end = new AbortController();
   readonly #expiry = new LeaseExpiry();
+  #isRevoking = false;
+  /** @internal Set for a contender that gave up. No write relies on its lease, so `revoke` waits for none. */
+  isUnused = false;
   /**
    * @internal Whether the lease has been granted. Locks and elections defer the grant (see recipes/contender-put.ts).
    */
@@ -337,18 +341,20 @@ export class KeptLease implements AsyncDisposable {
   /**
    * Revokes the lease, and deletes all keys attached to it. It is not an error if the lease no longer exists. If the
    * cluster is unavailable, the client keeps trying in the background, unless you chose the id of the lease.
+   * The request is sent after the writes that you started earlier, and the lease is renewed until then.
    * @throws RpcError if the cluster is unavailable or rejects the request.
    * @throws IndeterminateError if it is unknown whether the lease was revoked. If the lease still exists, it expires
    * after its TTL.
    */
   async revoke(options: Cancellable = {}): Promise<void> {
     const signal = signalOf("lease.revoke", options);
-    this.detach();
+    this.#isRevoking = true;
     // Closing the client cancels the call below, so `client.close()` must then send the revocation itself.
     const cancelCleanup = this.revokeAtClose();
     const retriesInBackground = this.hasGeneratedId && signal?.aborted !== true;
-    const revocation = { signal, bars: this.mayBeGrantedLate, retriesInBackground };
-    await revokeLease(this.#connection, this.id, revocation).finally(cancelCleanup);
+    const owner = { waitEnded: () => this.detach(), settled: cancelCleanup };
+    const revocation = { signal, bars: this.mayBeGrantedLate, retriesInBackground, skipsQueue: this.isUnused, owner };
+    await revokeLease(this.#connection, this.id, revocation);
   }
 
   /** @internal Stops renewing, and prevents the lease's expiry from aborting `lost`. */
@@ -378,7 +384,7 @@ export class KeptLease implements AsyncDisposable {
       this.#expiry.extend(askedMs, Number(response.TTL) * 1000);
     }
     // The loop ends when the lease or the client is closed. Only closing the client is reported as a loss.
-    if (!this.#end.signal.aborted) throw closedError(this.#connection.ended);
+    if (!this.#end.signal.aborted && !this.#isRevoking) throw closedError(this.#connection.ended);
   }
 }
 
@@ -390,7 +396,8 @@ interface Barring {
   readonly bars?: boolean;
 }
 
-interface RevokeOptions extends Cancellable, Barring {
+interface RevokeOptions extends Pick<CallOptions, "signal" | "skipsQueue">, Barring {
+  readonly owner?: ReleaseOwner;
   /** If true, the revocation continues in the background after the call has failed with a temporary error. */
   readonly retriesInBackground?: boolean;
 }
@@ -404,12 +411,23 @@ function revocationOf(id: bigint, { bars }: Barring): { readonly ID: bigint; rea
  * clients that wait for a lock would otherwise have to wait for the whole TTL.
  */
 export async function revokeLease(connection: Connection, id: bigint, options: RevokeOptions): Promise<void> {
-  const call = { kind: "idempotent write", signal: options.signal } as const;
+  const releaseOwner: ReleaseOwner = {
+    waitEnded: () => options.owner?.waitEnded(),
+    settled: (error) => {
+      if (options.retriesInBackground && isWorthRetrying(error))
+        connection.retryCleanup(id, LeaseService.method.leaseRevoke, revocationOf(id, options));
+      options.owner?.settled(error);
+    },
+  };
+  const call = {
+    kind: "idempotent write",
+    signal: options.signal,
+    skipsQueue: options.skipsQueue,
+    releaseOwner,
+  } as const;
   try {
     await connection.unary(LeaseService.method.leaseRevoke, revocationOf(id, options), call);
   } catch (error) {
-    if (options.retriesInBackground && isWorthRetrying(error))
-      connection.retryCleanup(id, LeaseService.method.leaseRevoke, revocationOf(id, options));
     if (!(error instanceof RpcError) || error.code !== "not-found") throw error;
   }
 }

@@ -13,6 +13,10 @@
 //    0.8 s   the client switches to member 2; the writes cannot be resent, so they keep waiting for member 1
 //    1.0 s   member 2 responds to a probe, and the queue continues at full speed
 //   10.0 s   the stuck writes time out
+//
+// Without a quorum, calls that wait for a leader fill all slots, although members can still serve local reads, such as
+// serializable ones. While the queue is stuck, local reads therefore bypass it, up to the same limit. Their responses
+// say nothing about the calls that they have passed, and don't restart those calls' timeouts.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
 import { is, type OptionRules } from "../arguments.ts";
@@ -20,7 +24,7 @@ import { IndeterminateError, isOutage } from "../errors.ts";
 import { type Linked, LinkedList } from "../linked-list.ts";
 import { performance } from "../real-time.ts";
 import { startResponseTimer } from "../within.ts";
-import { cancellation, QUEUE_TIMEOUT, STALL_MS } from "./request.ts";
+import { cancellation, QUEUE_TIMEOUT, type Request, STALL_MS } from "./request.ts";
 
 /** A number of calls, and the total size of their requests. */
 export interface Load {
@@ -45,7 +49,7 @@ const EXEMPT_METHODS: ReadonlySet<string> = new Set([
   "/v3electionpb.Election/Campaign",
   "/etcdserverpb.KV/Compact",
   "/etcdserverpb.Maintenance/Defragment",
-  // Other clients are waiting for these.
+  // Other clients are waiting for these. They wait only for earlier writes (see release-order.ts).
   "/v3lockpb.Lock/Unlock",
   "/v3electionpb.Election/Resign",
   "/etcdserverpb.Lease/LeaseRevoke",
@@ -72,7 +76,9 @@ export const QUEUE_OPTIONS: OptionRules<QueueOptions> = {
   remainingMs: { ...is.milliseconds, isInternal: true },
 };
 
-interface LimitedCall extends QueueOptions {
+export interface LimitedCall extends QueueOptions {
+  readonly kind?: Request["kind"];
+  readonly requireLeader?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
   /** A limit on the total time, including the time in the queue. */
   readonly timeoutMs?: number | undefined;
@@ -80,8 +86,9 @@ interface LimitedCall extends QueueOptions {
 
 /** Permission to send one call. Pass it to `release` when the call has ended. */
 export interface CallSlot {
-  /** The load that includes this call. */
-  readonly load: Load;
+  /** The load that includes this call, or undefined if the call has bypassed the queue. */
+  readonly load: Load | undefined;
+  readonly isLocalRead: boolean;
   readonly bytes: number;
   /** What is left of the timeout, if the call has waited in the queue. */
   readonly remainingMs: number | undefined;
@@ -98,6 +105,12 @@ interface Waiter extends Linked<Waiter> {
   readonly reject: (error: unknown) => void;
   readonly stopListening: (() => void) | undefined;
   isQueued: boolean;
+  /** Defined for a local read. */
+  localEntry: LocalEntry | undefined;
+}
+
+interface LocalEntry extends Linked<LocalEntry> {
+  readonly waiter: Waiter;
 }
 
 interface LimitedConnection {
@@ -113,11 +126,22 @@ export function isLimited(path: string, { skipsQueue, timeoutMs }: LimitedCall):
   return skipsQueue !== true && timeoutMs !== Number.POSITIVE_INFINITY && !EXEMPT_METHODS.has(path);
 }
 
+function isLocalRead({ kind, requireLeader }: LimitedCall): boolean {
+  return kind === "read" && requireLeader === false;
+}
+
+function addLoad(load: Load, calls: number, bytes: number): void {
+  load.calls += calls;
+  load.bytes += bytes;
+}
+
 export class CallLimiter {
   /** The simulator lowers these limits, so that small workloads use the queue. */
   inFlightMax = IN_FLIGHT_MAX;
   /** When the timeouts of the queued calls last restarted, as a `performance.now` timestamp. */
   restartedMs = Number.NEGATIVE_INFINITY;
+  /** When a response last advanced the queue or showed that the cluster has a leader. */
+  progressMs = Number.NEGATIVE_INFINITY;
   /**
    * The total time for which starting large bursts has blocked the event loop. A loop that starts 500,000 calls runs
    * for seconds, during which not even its first request is written. Default timeouts therefore exclude this time.
@@ -127,6 +151,13 @@ export class CallLimiter {
   private readonly connection: LimitedConnection;
   private readonly waiters = new LinkedList<Waiter>();
   private inFlight: Load = { calls: 0, bytes: 0 };
+  /** The local reads among `waiters`, and all local reads in flight. */
+  private readonly localWaiters = new LinkedList<LocalEntry>();
+  private readonly localInFlight: Load = { calls: 0, bytes: 0 };
+  /** When a read that bypassed the queue last got a response. */
+  private bypassRespondedMs = Number.NEGATIVE_INFINITY;
+  /** Whether a member has reported "no leader", or a probe has become due, since the last response. */
+  private isStuck = false;
   /** No queued call times out before this time, so that most checks need not visit the calls. */
   private nextTimeoutMs = Number.POSITIVE_INFINITY;
   /** When the next probe is due. A response clears this time, and the next check sets it. */
@@ -142,8 +173,10 @@ export class CallLimiter {
   }
 
   /** Returns a slot for a request of this size, or undefined if the call must wait for one with `enqueue`. */
-  tryAcquire(bytes: number): CallSlot | undefined {
-    return this.waiters.first === undefined && this.hasFreeSlot ? this.occupy(bytes, undefined) : undefined;
+  tryAcquire(bytes: number, call: LimitedCall = {}): CallSlot | undefined {
+    return this.waiters.first === undefined && this.isBelowLimit(this.inFlight)
+      ? this.occupy(this.inFlight, { call, bytes })
+      : undefined;
   }
 
   /** Waits for a slot. Rejects with UnsentError, whose code is "cancelled", or "unavailable" after a timeout. */
@@ -157,7 +190,7 @@ export class CallLimiter {
     this.nextTimeoutMs = Math.min(this.nextTimeoutMs, deadlineMs);
     const { promise, resolve, reject } = Promise.withResolvers<CallSlot>();
     const stopListening = signal && onAbort(signal, () => this.fail(waiter));
-    const waiter = {
+    const waiter: Waiter = {
       call,
       bytes,
       deadlineMs,
@@ -166,25 +199,39 @@ export class CallLimiter {
       reject,
       stopListening,
       isQueued: true,
+      localEntry: undefined,
       previous: undefined,
       next: undefined,
     };
     this.waiters.append(waiter);
+    if (isLocalRead(call)) {
+      waiter.localEntry = { waiter, previous: undefined, next: undefined };
+      this.localWaiters.append(waiter.localEntry);
+      this.admitLocalReads();
+    }
     return promise;
   }
 
+  /** Lets local reads bypass the queue until another call gets a response. */
+  readonly markStuck = (): void => {
+    this.isStuck = true;
+    this.admitLocalReads();
+  };
+
   /** Frees the slot of a call that has ended. `error` is undefined if the call has succeeded. */
   release(slot: CallSlot, error: RpcError | undefined): void {
-    slot.load.calls--;
-    slot.load.bytes -= slot.bytes;
+    if (slot.load !== undefined) addLoad(slot.load, -1, -slot.bytes);
+    if (slot.isLocalRead) addLoad(this.localInFlight, -1, -slot.bytes);
     const wasProbe = this.probes.delete(slot);
     if (isOutage(error)) this.outage = error;
-    else if (error?.code !== "cancelled" && !(error instanceof IndeterminateError)) this.recordResponse({ wasProbe });
-    while (this.waiters.first !== undefined && this.hasFreeSlot) {
+    else if (error?.code !== "cancelled" && !(error instanceof IndeterminateError))
+      this.recordResponse(slot, { wasProbe });
+    while (this.waiters.first !== undefined && this.isBelowLimit(this.inFlight)) {
       // During an outage, the queued calls stay unsent, so that they survive it or fail with a known outcome.
-      if (this.outage !== undefined && this.inFlight.calls > 0) return;
+      if (this.outage !== undefined && this.inFlight.calls > 0) break;
       this.admit(this.waiters.first);
     }
+    this.admitLocalReads();
   }
 
   /** Rejects all queued calls. Call this after the connection's `ended` signal has been aborted. */
@@ -192,23 +239,41 @@ export class CallLimiter {
     while (this.waiters.first !== undefined) this.fail(this.waiters.first);
   }
 
-  private get hasFreeSlot(): boolean {
-    return this.inFlight.calls < this.inFlightMax.calls && this.inFlight.bytes < this.inFlightMax.bytes;
+  private isBelowLimit({ calls, bytes }: Load): boolean {
+    return calls < this.inFlightMax.calls && bytes < this.inFlightMax.bytes;
   }
 
-  private occupy(bytes: number, remainingMs: number | undefined): CallSlot {
-    this.inFlight.calls++;
-    this.inFlight.bytes += bytes;
-    return { load: this.inFlight, bytes, remainingMs };
+  private occupy(
+    load: Load | undefined,
+    { call, bytes }: Pick<Waiter, "call" | "bytes">,
+    remainingMs?: number,
+  ): CallSlot {
+    const slot = { load, isLocalRead: isLocalRead(call), bytes, remainingMs };
+    if (load !== undefined) addLoad(load, 1, bytes);
+    if (slot.isLocalRead) addLoad(this.localInFlight, 1, bytes);
+    return slot;
   }
 
-  private recordResponse({ wasProbe }: { readonly wasProbe: boolean }): void {
+  private admitLocalReads(): void {
+    while (this.isStuck && this.localWaiters.first !== undefined && this.isBelowLimit(this.localInFlight))
+      this.admit(this.localWaiters.first.waiter, { isBypass: true });
+  }
+
+  private recordResponse(slot: CallSlot, { wasProbe }: { readonly wasProbe: boolean }): void {
+    const nowMs = performance.now();
+    if (slot.load === undefined) {
+      this.bypassRespondedMs = nowMs;
+      return;
+    }
     // The slots of the stuck calls refer to the old object, so releasing them later does not affect the new count.
     if (wasProbe) this.inFlight = { calls: 0, bytes: 0 };
     if (this.probes.size > 0) this.probes.clear();
     this.outage = undefined;
     this.nextProbeMs = undefined;
-    if (this.waiters.first !== undefined) this.restartedMs = performance.now();
+    this.isStuck = false;
+    const hasQueue = this.waiters.first !== undefined;
+    if (hasQueue) this.restartedMs = nowMs;
+    if (hasQueue || !slot.isLocalRead) this.progressMs = nowMs;
   }
 
   private async measureStall(): Promise<void> {
@@ -223,15 +288,16 @@ export class CallLimiter {
   private deadlineOf({ call, deadlineMs, stalledBeforeMs }: Waiter): number {
     if (call.timeoutMs !== undefined) return deadlineMs;
     const extensionMs = this.stalledMs - stalledBeforeMs;
-    return Math.max(deadlineMs + extensionMs, this.restartedMs + this.connection.requestTimeoutMs);
+    const restartedMs = isLocalRead(call) ? Math.max(this.restartedMs, this.bypassRespondedMs) : this.restartedMs;
+    return Math.max(deadlineMs + extensionMs, restartedMs + this.connection.requestTimeoutMs);
   }
 
   /** Gives a queued call a slot, or rejects the call if it has no time left. */
-  private admit(waiter: Waiter, { isProbe = false } = {}): void {
+  private admit(waiter: Waiter, { isProbe = false, isBypass = false } = {}): void {
     const leftMs = this.deadlineOf(waiter) - performance.now();
     if (leftMs <= 0) return this.fail(waiter);
     const minimumMs = waiter.call.timeoutMs === undefined ? TIMEOUT_FRACTION_MIN * this.connection.requestTimeoutMs : 0;
-    const slot = this.occupy(waiter.bytes, Math.max(leftMs, minimumMs));
+    const slot = this.occupy(isBypass ? undefined : this.inFlight, waiter, Math.max(leftMs, minimumMs));
     if (isProbe) this.probes.add(slot);
     this.remove(waiter);
     waiter.call.onDequeued?.();
@@ -256,6 +322,7 @@ export class CallLimiter {
   private remove(waiter: Waiter): void {
     waiter.isQueued = false;
     this.waiters.remove(waiter);
+    if (waiter.localEntry !== undefined) this.localWaiters.remove(waiter.localEntry);
     waiter.stopListening?.();
     if (this.waiters.first === undefined) this.cancelCheck?.();
   }
@@ -273,7 +340,8 @@ export class CallLimiter {
     this.nextProbeMs ??= nowMs + PROBE_INTERVAL_MS;
     if (nowMs < this.nextProbeMs) return;
     this.nextProbeMs = nowMs + PROBE_INTERVAL_MS;
-    this.admit(this.waiters.first, { isProbe: true });
+    this.markStuck();
+    if (this.waiters.first !== undefined) this.admit(this.waiters.first, { isProbe: true });
   }
 
   private failExpired(nowMs: number): void {

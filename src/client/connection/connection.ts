@@ -38,9 +38,11 @@ import { KeyLeaseSupport } from "./key-lease-support.ts";
 import { dialerNetwork, type Network, tcpNetwork } from "./network.ts";
 import { PAGE_SIZES, type PageSizes } from "./page-sizes.ts";
 import { PickFirst } from "./pick-first.ts";
+import { isRelease, ReleaseOrder, type ReleaseOwner } from "./release-order.ts";
 import { openStream, type Request, sendWithRetries } from "./request.ts";
 import { headersOf } from "./request-headers.ts";
 import { type Credentials, SignIn, type Token } from "./sign-in.ts";
+import { UnsentWrites } from "./unsent-writes.ts";
 
 export interface Cancellable {
   /**
@@ -68,9 +70,15 @@ export interface CallOptions extends Cancellable, QueueOptions {
   readonly requireLeader?: boolean | undefined;
   /** Additional gRPC metadata, with names in lower case. */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
+  /** @internal Receives the progress of a release. */
+  readonly releaseOwner?: ReleaseOwner | undefined;
 }
 
-export type RequestOptions = CallOptions & Pick<Request, "onUnknown" | "isBackground">;
+export type RequestOptions = CallOptions &
+  Pick<Request, "onUnknown" | "onSent" | "isBackground"> & {
+    /** How long the call has already waited for the cluster. This time counts towards the dial timeout. */
+    readonly waitedMs?: number;
+  };
 
 /** `Connection.duplex` and `Connection.answers` describe these options. */
 interface StreamOptions extends Omit<CallOptions, "kind"> {
@@ -93,6 +101,7 @@ const CALL_OPTIONS: OptionRules<CallOptions> = {
   requireLeader: is.flag,
   metadata: is.object,
   signal: is.signal,
+  releaseOwner: { ...is.anything, isInternal: true },
   ...QUEUE_OPTIONS,
 };
 const UNARY_METHOD = rule(
@@ -135,6 +144,9 @@ export class Connection {
     renewals: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
     watches: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
   };
+  /** @internal The writes that a release must wait for. */
+  readonly unsentWrites = new UnsentWrites();
+  readonly #releases = new ReleaseOrder(this);
   /** @internal The timers that this connection's watchers share for their progress requests. */
   readonly intervals = new SharedIntervals();
   /** @internal Tracks whether the cluster supports puts with a TTL, and generates their lease ids. */
@@ -221,7 +233,11 @@ export class Connection {
   close(): void {
     this.#end.abort();
     this.limiters.calls.close();
-    const cleanups = [...Array.from(this.#cleanups, (encode) => encode()), ...this.#retries.pending];
+    const cleanups = [
+      ...Array.from(this.#cleanups, (encode) => encode()),
+      ...this.#releases.pending,
+      ...this.#retries.pending,
+    ];
     const metadata = this.#signIn?.lastMetadata;
     this.#members.close(cleanups.map(({ path, message }) => ({ path, message, metadata })));
     this.#cleanups.clear();
@@ -283,7 +299,13 @@ export class Connection {
     const key = "key" in request && types.isUint8Array(request.key) ? request.key : undefined;
     // JavaScript callers may omit `kind`. Assume a write, which is never sent again if its outcome is unknown.
     const call = { ...options, kind: options.kind ?? "write", timeoutMs: msOf(options.timeoutMs), requireLeader, key };
-    return fromBinary(method.output, await this.request(pathOf(method), message, call));
+    const path = pathOf(method);
+    try {
+      return fromBinary(method.output, await this.#releases.send({ path, message, options: call }, request));
+    } catch (error) {
+      const label = describeCall(path, key);
+      throw error instanceof RpcError && error.call !== label ? labelWithCall(error, label) : error;
+    }
   }
 
   /**
@@ -298,14 +320,17 @@ export class Connection {
     const { calls } = this.limiters;
     let slot: CallSlot | undefined;
     let failure: RpcError | undefined;
+    const delaysReleases = options.kind !== "read" && !options.isBackground && !isRelease(path);
+    // A caller that passes `onSent` has registered the write already.
+    const onSent = options.onSent ?? (delaysReleases ? this.unsentWrites.add() : undefined);
     try {
       if (isLimited(path, options))
-        slot = calls.tryAcquire(message.length) ?? (await calls.enqueue(message.length, options));
+        slot = calls.tryAcquire(message.length, options) ?? (await calls.enqueue(message.length, options));
       const remainingMs = slot?.remainingMs ?? options.remainingMs;
       // If the token is rejected, `withToken` calls this again. `earlier` is then the error of a previous attempt that
       // may have been applied, if there was one.
       const call = (metadata: CallOptions["metadata"], earlier?: IndeterminateError) =>
-        this.#send(this.#requestOf(path, message, { ...options, metadata, remainingMs }), earlier);
+        this.#send(this.#requestOf(path, message, { ...options, metadata, remainingMs, onSent }), earlier);
       const signIn = options.isBackground ? this.#backgroundSignIn : this.#signIn;
       if (!signIn) return await call(options.metadata);
       return await signIn.withToken(options, call);
@@ -314,6 +339,7 @@ export class Connection {
       failure = labelWithCall(error, describeCall(path, options.key));
       throw failure;
     } finally {
+      onSent?.();
       if (slot !== undefined) calls.release(slot, failure);
     }
   }
@@ -435,6 +461,7 @@ export class Connection {
     const nowMs = performance.now();
     const deadlineMs = nowMs + (options.remainingMs ?? options.timeoutMs ?? this.requestTimeoutMs);
     const { calls } = this.limiters;
+    const dialMs = Math.max(0, this.#dialTimeoutMs - (options.waitedMs ?? 0));
     const stalledBeforeMs = calls.stalledMs;
     return {
       path,
@@ -442,11 +469,13 @@ export class Connection {
       kind: options.kind,
       requireLeader: options.requireLeader ?? true,
       metadata: options.metadata,
-      dialDeadlineMs: Math.min(deadlineMs, nowMs + this.#dialTimeoutMs),
+      dialDeadlineMs: Math.min(deadlineMs, nowMs + dialMs),
       deadlineMs,
       extensionMs: options.timeoutMs === undefined ? () => calls.stalledMs - stalledBeforeMs : undefined,
       signal: options.signal,
       onUnknown: options.onUnknown,
+      onSent: options.onSent,
+      onNoLeader: calls.markStuck,
       isBackground: options.isBackground,
       closed: this.#end.signal,
     };

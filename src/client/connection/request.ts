@@ -14,7 +14,7 @@ import { types } from "node:util";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
 import { environment } from "../environment.ts";
-import { etcdTextOf } from "../error-names.ts";
+import { errorNameOf, etcdTextOf } from "../error-names.ts";
 import {
   closedError,
   IndeterminateError,
@@ -51,6 +51,10 @@ export interface Request extends Background {
   readonly signal?: AbortSignal | undefined;
   /** Called after each attempt whose outcome is unknown. */
   readonly onUnknown?: (() => void) | undefined;
+  /** Called for each attempt, once no later request on its connection can overtake it. */
+  readonly onSent?: (() => void) | undefined;
+  /** Called after each attempt that a member has rejected because it has no leader. */
+  readonly onNoLeader?: (() => void) | undefined;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
 }
@@ -104,6 +108,7 @@ export async function sendWithRetries(
     const error = cancellation(request) ?? rpcErrorOf(outcome);
     if (meaning === "unknown") request.onUnknown?.();
     if (meaning === "not-now") refusal = error;
+    if (errorNameOf(error) === "no-leader") request.onNoLeader?.();
     if (meaning === "unknown" && kind !== "read") indeterminate = new IndeterminateError(error.code, error.message);
     const deadlineMs = deadlineOf(request);
     const isUnsafeToRetry = meaning === "unknown" && kind === "write";
@@ -251,6 +256,7 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
     };
     const isSafeToResend = kind !== "write";
     const stream = channel.call(headers, message, { isMovable: isSafeToResend, finished: settle });
+    if (request.onSent !== undefined) stream.whenSent(request.onSent);
     const stop = (outcome: CallOutcome): void => {
       stream.reset();
       settle(outcome);

@@ -48,7 +48,7 @@ export async function put(
 export async function increment(
   connection: Connection,
   request: MessageInitShape<typeof IncrementRequestSchema>,
-  call: Call,
+  call: Call & Pick<RequestOptions, "onSent">,
 ): Promise<IncrementResult> {
   const options = { ...call, kind: "write", key: request.key } as const;
   const message = encodeIncrementRequest(request);

@@ -4,6 +4,7 @@
 // on, it is a single Increment RPC, and consecutive increments run concurrently. etcd, proxies and older clusters
 // reject that RPC without applying it. The increment then falls back to a compare-and-swap `update`, without losing its
 // position in the queue. Increments of a key run one at a time until the cluster has accepted the RPC.
+
 import { addToCounter, type CounterRefusal } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { Lease } from "../../protocol/etcd/proto/index.ts";
@@ -15,6 +16,7 @@ import { IndeterminateError } from "../errors.ts";
 import { newKeyLease, ttlOf } from "../expiring-put.ts";
 import { increment as sendIncrement } from "../kv/index.ts";
 import { type Bytes, type KeyValue, toBytes, toMapKey, toText } from "../kv/key-value.ts";
+import { rejectConditionOption } from "../kv/misplaced-parts.ts";
 import type { IncrementResult } from "../kv/results.ts";
 import { RealDate } from "../real-time.ts";
 import { KeyQueues, type QueueTurn } from "./key-queues.ts";
@@ -48,6 +50,8 @@ interface Increment extends Cancellable {
   readonly key: Uint8Array;
   readonly delta: number;
   readonly ttlSeconds: number | undefined;
+  /** Defined if releases wait for this increment. See `UnsentWrites.add`. */
+  readonly onSent: (() => void) | undefined;
 }
 
 const METHOD = "client.increment";
@@ -76,13 +80,18 @@ export class Counters {
 
   /** See `Client.increment`. */
   async increment(key: Bytes, options: IncrementOptions & ExpiryOption): Promise<number | Counter> {
+    rejectConditionOption(METHOD, options);
     checkOptions(METHOD, options, RULES);
     const { signal } = options;
     const ttlSeconds = ttlOf(METHOD, { ttlSeconds: options.ttlSeconds });
-    const call = { key: toBytes(key), delta: Number(options.by ?? 1), ttlSeconds, signal };
+    const name = toMapKey(key);
+    // A release must not wait for an increment behind an update, whose callback may be waiting for that release.
+    const delaysReleases = this.#usesRpc && !this.#queues.hasExclusiveCall(name);
+    const onSent = delaysReleases ? this.#client.connection.unsentWrites.add() : undefined;
+    const call = { key: toBytes(key), delta: Number(options.by ?? 1), ttlSeconds, signal, onSent };
     const canRunConcurrently = (): boolean => this.#isRpcConfirmed;
     const result = await this.#queues.run(
-      toMapKey(key),
+      name,
       signal,
       (turn) => this.#incrementInTurn(call, turn),
       canRunConcurrently,
@@ -95,10 +104,16 @@ export class Counters {
     return { value, expiresAt: new Date(RealDate.now() + remainingMs) };
   }
 
+  get #usesRpc(): boolean {
+    return this.#isRpcConfirmed || this.#support.isLikely;
+  }
+
   async #incrementInTurn(call: Increment, turn: QueueTurn): Promise<IncrementResult> {
-    if (this.#isRpcConfirmed || this.#support.isLikely) {
-      const result = await this.#send(call, turn);
+    try {
+      const result = this.#usesRpc ? await this.#send(call, turn) : undefined;
       if (result !== undefined) return result;
+    } finally {
+      call.onSent?.();
     }
     return await this.#fallbacks.run(toMapKey(call.key), call.signal, () => this.#update(call, turn));
   }
@@ -106,11 +121,13 @@ export class Counters {
   /** Sends the Increment RPC. Resolves with undefined if the cluster does not support it. */
   async #send(call: Increment, turn: QueueTurn): Promise<IncrementResult | undefined> {
     const { connection } = this.#client;
-    const { key, delta, ttlSeconds, signal } = call;
+    const { key, delta, ttlSeconds, signal, onSent } = call;
     const lease = ttlSeconds === undefined ? undefined : newKeyLease(connection, ttlSeconds);
     const request = { key, delta: BigInt(delta), ttlSeconds: BigInt(lease?.ttlSeconds ?? 0), lease: lease?.id ?? 0n };
     try {
-      const result = await turn.ask((remainingMs) => sendIncrement(connection, request, { signal, remainingMs }));
+      const result = await turn.ask((remainingMs) =>
+        sendIncrement(connection, request, { signal, remainingMs, onSent }),
+      );
       this.#isRpcConfirmed = true;
       return result;
     } catch (error) {

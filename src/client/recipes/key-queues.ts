@@ -28,6 +28,7 @@ import { within } from "../within.ts";
 const KEY_TURNS_MAX = 100;
 /** While a client has this many turns in progress, each key gets only one turn at a time. */
 const CLIENT_TURNS_MAX = 1000;
+const NEVER_SHARES = (): boolean => false;
 const QUEUE_TIMEOUT_ADVICE =
   "the call timed out in the client's queue for its key, which received no response; it was not applied and can be retried";
 
@@ -52,6 +53,8 @@ class Queue extends LinkedList<Waiter> {
   /** The number of turns in progress, and whether they are shared. */
   turns = 0;
   isShared = false;
+  /** The number of calls, waiting or in progress, that never share a turn. */
+  exclusiveCalls = 0;
 }
 
 export class KeyQueues {
@@ -69,6 +72,11 @@ export class KeyQueues {
     return this.#queues.has(name);
   }
 
+  /** Whether a call that never shares its turn, such as an update, is waiting or in progress for the key `name`. */
+  hasExclusiveCall(name: string): boolean {
+    return (this.#queues.get(name)?.exclusiveCalls ?? 0) > 0;
+  }
+
   /**
    * Waits for a turn in the queue of the key `name`, and then runs `action`. The turn is exclusive unless `canShare`
    * returns true when it begins. If the signal is aborted or the client is closed first, `action` runs immediately
@@ -78,13 +86,14 @@ export class KeyQueues {
     name: string,
     signal: AbortSignal | undefined,
     action: (turn: QueueTurn) => Promise<T>,
-    canShare = () => false,
+    canShare = NEVER_SHARES,
   ): Promise<T> {
     const connection = this.#connection;
     const joinedMs = performance.now();
     const signals = [signal, connection.ended];
     const queue = this.#queues.get(name) ?? new Queue();
     this.#queues.set(name, queue);
+    if (canShare === NEVER_SHARES) queue.exclusiveCalls++;
     let hasTurn = false;
     if (queue.first === undefined) hasTurn = this.#tryBeginTurn(queue, canShare());
     if (!hasTurn) hasTurn = await waitForTurn(queue, canShare, signals);
@@ -93,6 +102,7 @@ export class KeyQueues {
     try {
       return await action(new QueueTurn({ connection, responseWait, joinedMs, signals }));
     } finally {
+      if (canShare === NEVER_SHARES) queue.exclusiveCalls--;
       if (hasTurn) this.#endTurn(name, queue);
     }
   }

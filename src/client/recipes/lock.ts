@@ -119,6 +119,7 @@ export class Lock implements Turn, AsyncDisposable {
   /**
    * Releases the lock by revoking its lease, which deletes all keys attached to that lease. It is not an error if the
    * lock has already been released or lost. If the cluster is unavailable, the client keeps trying in the background.
+   * The request is sent after the writes that you started earlier.
    * @throws RpcError if the cluster is unavailable or rejects the request.
    * @throws IndeterminateError if it is unknown whether the lease was revoked. If the lease still exists, it expires
    * after its TTL.

@@ -168,7 +168,7 @@ export class OnceMark {
    * CLEANUP_MS for the revocations and for `withdrawal`.
    */
   async #cleanUp(signal: AbortSignal | undefined, withdrawal?: Promise<unknown>): Promise<void> {
-    const options = { bars: true, retriesInBackground: true };
+    const options = { bars: true, retriesInBackground: true, skipsQueue: true };
     const revocations = [...this.#unusedLeases].map((id) => revokeLease(this.#client.connection, id, options));
     const done = Promise.allSettled([withdrawal, ...revocations]);
     await within(done, { timeMs: performance.now() + CLEANUP_MS, signals: [signal] });

@@ -108,6 +108,7 @@ async function contend(
     // A failed revocation of a generated id is retried in the background. For any other id, the cleanup stays
     // registered, so that `client.close()` tries again.
     const onFailure = lease.hasGeneratedId ? cancelCleanup : () => undefined;
+    lease.isUnused = acquisition === undefined;
     if (mustRevoke) lease.revoke().then(cancelCleanup, onFailure);
     else cancelCleanup();
     end[Symbol.dispose]();

@@ -34,6 +34,7 @@ export class ClientStream extends Stream {
   /** Whether the headers of the response have arrived. */
   hasResponse = false;
   private request: "open" | "ending" | "ended" = "open";
+  private onSent: (() => void) | undefined;
 
   get isClosed(): boolean {
     return this.isOver || this.request !== "open";
@@ -46,6 +47,15 @@ export class ClientStream extends Stream {
     this.port.enqueue(this);
   }
 
+  /**
+   * Calls `listener` once no later request can overtake this one: immediately if the request fits into one frame, and
+   * otherwise after its last frame, unless the stream is closed first. Call this directly after `end`.
+   */
+  whenSent(listener: () => void): void {
+    if (this.port.fitsFirstTurn(this)) listener();
+    else this.onSent = listener;
+  }
+
   override get endsWithData(): boolean {
     return this.request === "ending";
   }
@@ -53,6 +63,7 @@ export class ClientStream extends Stream {
   dataSent(): void {
     if (this.request === "ending") this.request = "ended";
     else if (this.request === "open") this.listener?.drained();
+    this.onSent?.();
   }
 
   /** As `reset`, but reports the stream to its listener as lost. */

@@ -160,6 +160,10 @@ export class Sender implements StreamPort {
     this.notifyOutputReady();
   }
 
+  fitsFirstTurn(stream: Stream): boolean {
+    return this.queuedBytes <= this.window && stream.queuedBytes <= Math.min(this.frameBytesMax, this.windowOf(stream));
+  }
+
   forget(stream: Stream): void {
     if (stream.isQueued) {
       this.continuing.delete(stream);

@@ -7,6 +7,8 @@ export interface StreamPort {
   queuedBytes: number;
   /** Schedules a stream that has something to send. */
   enqueue(stream: Stream): void;
+  /** Whether all data of a newly scheduled stream will be sent in its first turn, ahead of any later stream's data. */
+  fitsFirstTurn(stream: Stream): boolean;
   headers(stream: Stream, block: Uint8Array, options: { readonly endStream: boolean }): void;
   reset(stream: Stream, code: number): void;
   windowUpdate(stream: number, increment: number): void;

@@ -159,20 +159,20 @@ testOnStage("time in the queue does not use up the timeout of updates and increm
   assert.deepEqual(await errors, []);
 });
 
-testOnStage(
-  "once's completion record, lock releases, status requests and watches bypass the call queue",
-  async (stage) => {
-    const { client } = await limitedProgram(stage);
-    slowDown(stage);
-    const job = () => ({ errors: burst(client), endedMs: stage.nowMs });
-    const result = await client.once("job", job, { ifInterrupted: "rerun" });
-    assert.ok(result.ran);
-    await client.maintenance.status();
-    for await (const _ of client.watch("job", { startRevision: 1 })) break;
-    assertTime(stage.nowMs - result.value.endedMs, 2 * WRITE_MS, 300);
-    assert.deepEqual(await result.value.errors, []);
-  },
-);
+testOnStage("once's completion record, status requests and watches bypass the call queue", async (stage) => {
+  const { client } = await limitedProgram(stage);
+  slowDown(stage);
+  const job = () => ({ errors: burst(client), endedMs: stage.nowMs });
+  const running = client.once("job", job, { ifInterrupted: "rerun" });
+  await stage.until(async () => (await stage.other.getKey("job")) !== undefined);
+  await client.maintenance.status();
+  for await (const _ of client.watch("job", { startRevision: 1 })) break;
+  const bypassedMs = stage.nowMs;
+  const result = await running;
+  assert.ok(result.ran);
+  assertTime(bypassedMs - result.value.endedMs, WRITE_MS, 300);
+  assert.deepEqual(await result.value.errors, []);
+});
 
 testOnStage("a once call that is cancelled in the call queue sends no cleanup request", async (stage) => {
   const program = await limitedProgram(stage);
@@ -207,4 +207,46 @@ testOnStage("no slot is lost if a timeout in the queue reveals that a lease has 
   const peak = slowDown(stage);
   await burst(client, { length: LIMIT });
   assert.equal(peak(), LIMIT);
+});
+
+testOnStage("serializable reads keep their place in the queue of a healthy cluster", async (stage) => {
+  const { client } = await limitedProgram(stage);
+  slowDown(stage);
+  const errors = burst(client, { length: 10 * LIMIT });
+  const reads = Array.from({ length: 10 * LIMIT }, () => client.getKey(`bulk/${8 * LIMIT}`, { serializable: true }));
+  await client.delete("bulk/", { prefix: true });
+  assert.ok((await Promise.all(reads)).every(Boolean));
+  assert.deepEqual(await errors, []);
+});
+
+testOnStage(
+  "without a quorum, serializable reads pass the queued writes, which still time out",
+  async (stage) => {
+    const program = await limitedProgram(stage, { endpoints: ["m1:2379"] });
+    const { client } = program;
+    stage.partition("m1");
+    await stage.until(() => stage.member.leader === 0n);
+    const failedAfterMs = stage.timeOf(burst(client));
+    for (let round = 0; round < 15; round++) {
+      const reads = Array.from({ length: 2 * LIMIT }, () => client.get("ready", { serializable: true }));
+      assertTime(await stage.timeOf(Promise.all(reads)), 0, 300);
+      await stage.sleep(200);
+    }
+    assertTime(await failedAfterMs, TIMEOUT_MS, 0.15 * TIMEOUT_MS);
+  },
+  { size: 3 },
+);
+
+testOnStage("the reads that bypass a stuck queue are limited too", async (stage) => {
+  const program = await limitedProgram(stage);
+  const { client } = program;
+  program.cutOff();
+  const errors = burst(client);
+  let dequeued = 0;
+  const read = () =>
+    client.connection.unary(KV.method.range, { serializable: true }, { kind: "read", onDequeued: () => dequeued++ });
+  const reads = Promise.allSettled(Array.from({ length: 3 * LIMIT }, read));
+  await stage.sleep(1500);
+  assert.equal(dequeued, LIMIT);
+  await Promise.all([errors, reads]);
 });

@@ -12,6 +12,7 @@ test("GrpcCall passes a handler's AssertionError to the connection instead of re
   const nothing = (): void => undefined;
   const port = {
     queuedBytes: 0,
+    fitsFirstTurn: () => true,
     enqueue: nothing,
     headers: nothing,
     reset: nothing,

@@ -1,0 +1,184 @@
+// The section "Release order" of docs/reference/client-coordination.md.
+import assert from "node:assert/strict";
+import { Prng } from "../../../src/base/index.ts";
+import { type Client, op } from "../../../src/client/index.ts";
+import { Election, Lock } from "../../../src/protocol/etcd/proto/index.ts";
+import { assertTime, type Program, type Stage, testOnStage } from "./stage.ts";
+
+const LIMIT = 4;
+const TIMEOUT_MS = 2000;
+const WRITE_MS = 200;
+/** These puts take two request timeouts. */
+const BURST = (2 * LIMIT * TIMEOUT_MS) / WRITE_MS;
+
+type Release = (options?: { signal: AbortSignal }) => Promise<unknown>;
+
+/** Each function creates a key under `name/`, and returns the call that gives it up. */
+const OWNERS: Record<string, (client: Client, name: string) => Promise<Release>> = {
+  async "lock.release"(client, name) {
+    const lock = await client.lock(name, { ttlSeconds: 2 });
+    return (options) => lock.release(options);
+  },
+  async "leadership.resign"(client, name) {
+    const leadership = await client.campaign(name, "v", { ttlSeconds: 2 });
+    return (options) => leadership.resign(options);
+  },
+  async "lease.revoke"(client, name) {
+    const lease = await client.lease(2, { id: 7n });
+    await client.put(`${name}/key`, "", { lease });
+    return (options) => lease.revoke(options);
+  },
+  async "client.revokeLease"(client, name) {
+    const lease = await client.grantLease(900);
+    await client.put(`${name}/key`, "", { lease });
+    return (options) => client.revokeLease(lease, options);
+  },
+  async Unlock(client, name) {
+    const request = { name: Buffer.from(name), lease: (await client.grantLease(900)).id };
+    const { key } = await client.connection.unary(Lock.method.lock, request);
+    return (options) => client.connection.unary(Lock.method.unlock, { key }, { kind: "write", ...options });
+  },
+  async Resign(client, name) {
+    const request = { name: Buffer.from(name), lease: (await client.grantLease(900)).id };
+    const { leader = assert.fail() } = await client.connection.unary(Election.method.campaign, request);
+    return (options) => client.connection.unary(Election.method.resign, { leader }, { kind: "write", ...options });
+  },
+};
+
+const WRITES: readonly ((client: Client, key: string) => Promise<unknown>)[] = [
+  (client, key) => client.put(key, "v"),
+  (client, key) => client.put(key, "v", { ttlSeconds: 900, signal: new AbortController().signal }),
+  (client, key) => client.put(key, "v".repeat(70_000)), // several HTTP/2 frames
+  (client, key) => client.txn({ do: [op.put(key, "v")] }).commit(),
+  (client) => client.increment("rows/count"),
+];
+
+/** Creates a program with a low limit on calls in flight, and delays every write of the member. */
+function slowProgram(stage: Stage): Program {
+  const { member } = stage;
+  const execute = member.execute.bind(member);
+  member.execute = async (...args) => (await Promise.all([execute(...args), stage.sleep(WRITE_MS)]))[0];
+  const program = stage.program({ requestTimeoutMs: TIMEOUT_MS });
+  program.client.connection.limiters.calls.inFlightMax = { calls: LIMIT, bytes: 10_000 };
+  return program;
+}
+
+function burst(client: Client, length = BURST): Promise<unknown> {
+  return Promise.all(Array.from({ length }, (_, index) => client.put(`rows/${index}`, "v")));
+}
+
+/** Waits for the deletion of the key with this prefix, and asserts that no row was written after it. */
+async function assertReleasedLast(client: Client, prefix: string): Promise<void> {
+  const { kvs } = await client.get("rows/", { prefix: true, keysOnly: true });
+  for await (const { events } of client.watch(prefix, { prefix: true, startRevision: 1 })) {
+    const deletion = events.find(({ type }) => type === "delete");
+    if (deletion === undefined) continue;
+    const late = kvs.filter(({ modRevision }) => modRevision > deletion.kv.modRevision);
+    return assert.equal(late.length, 0, `${late.length} writes followed the release of ${prefix}`);
+  }
+}
+
+for (const seed of [1, 2]) {
+  testOnStage(`no release overtakes an earlier write (seed ${seed})`, async (stage) => {
+    const random = new Prng(seed);
+    const { client } = seed % 2 === 0 ? await stage.enableAuthentication() : stage.program();
+    for (let round = 0; round < 32; round++) {
+      const calls = random.pick([1, 3, 8]);
+      client.connection.limiters.calls.inFlightMax = { calls, bytes: random.pick([1000, 1_000_000]) };
+      let writes: Promise<unknown>[] = [];
+      const job = async () => {
+        await stage.sleep(random.pick([0, 0, 900, 1500, 5500]));
+        const length = random.pick([1, calls - 1, calls, calls + 1, 3 * calls]);
+        writes = Array.from({ length }, (_, index) => random.pick(WRITES)(client, `rows/${index}`));
+        if (random.chance(0.3)) await writes[0];
+      };
+      const kind = random.pick([...Object.keys(OWNERS), "elect", "once"]);
+      const name = `${round} ${kind}`;
+      const release = await OWNERS[kind]?.(client, name);
+      if (release !== undefined) await job().then(() => release());
+      else if (kind === "elect") await client.elect(name, job);
+      else await client.once(name, job, { ifInterrupted: "rerun" });
+      await Promise.all(writes);
+      await assertReleasedLast(client, name);
+    }
+  });
+}
+
+for (const [method, acquire] of Object.entries(OWNERS)) {
+  testOnStage(`an aborted ${method} rejects immediately, and follows a burst that outlasts its TTL`, async (stage) => {
+    const { client } = slowProgram(stage);
+    const release = await acquire(client, "name");
+    const writes = burst(client);
+    const aborted = release({ signal: AbortSignal.timeout(100) });
+    assertTime(await stage.timeOf(assert.rejects(aborted, { name: "IndeterminateError", code: "cancelled" })), 100);
+    await writes;
+    assertTime(await stage.timeOf(assertReleasedLast(client, "name")), 0, 300);
+  });
+
+  testOnStage(`close cancels the unsent writes, and sends a waiting ${method}`, async (stage) => {
+    const { client } = slowProgram(stage);
+    const release = await acquire(client, "name");
+    const calls = [burst(client), release()].map((call) => assert.rejects(call, { code: "cancelled" }));
+    await stage.sleep(WRITE_MS / 2);
+    client.close();
+    assertTime(await stage.timeOf(Promise.all([...calls, stage.untilKeys("name", 0)])), 0);
+    assert.equal((await stage.other.get("rows/", { prefix: true })).count, LIMIT);
+  });
+}
+
+testOnStage("a release waits neither for responses, nor for callbacks, nor for later calls", async (stage) => {
+  const { client } = slowProgram(stage);
+  const lock = await client.lock("name");
+  const callback = Promise.withResolvers<string>();
+  const blocked = [client.update("n", () => callback.promise), client.increment("n")];
+  await stage.sleep(100);
+  const [earlier, released, later] = [burst(client, 2 * LIMIT), lock.release(), burst(client)];
+  assertTime(await stage.timeOf(released), 2 * WRITE_MS);
+  callback.resolve("1");
+  await Promise.all([earlier, later, ...blocked]);
+});
+
+testOnStage("a release follows increments that wait in their key's queue", async ({ other: client }) => {
+  const increments = await client.lock("name", () => Array.from({ length: 150 }, () => client.increment("rows/n")));
+  await Promise.all(increments);
+  await assertReleasedLast(client, "name");
+});
+
+testOnStage("in an outage, a release fails after one timeout, and is retried in the background", async (stage) => {
+  const program = slowProgram(stage);
+  const lock = await program.client.lock("name", { ttlSeconds: 900 });
+  const reconnect = program.cutOff();
+  const writes = assert.rejects(burst(program.client));
+  await stage.sleep(500);
+  assertTime(await stage.timeOf(assert.rejects(lock.release())), TIMEOUT_MS);
+  reconnect();
+  await Promise.all([writes, stage.untilKeys("name", 0)]);
+});
+
+testOnStage("a cancelled waiter leaves without waiting for earlier writes", async (stage) => {
+  const { client } = slowProgram(stage);
+  await stage.other.lock("name");
+  const waiter = client.lock("name", { signal: AbortSignal.timeout(1000) });
+  const writes = burst(client);
+  await assert.rejects(waiter);
+  assertTime(await stage.timeOf(stage.untilKeys("name", 1)), 0);
+  await writes;
+});
+
+testOnStage("a waiting release does not undo a later acquisition of the same lease or lock", async (stage) => {
+  const { client } = slowProgram(stage);
+  const { connection } = client;
+  const request = { name: Buffer.from("name"), lease: (await client.grantLease(900)).id };
+  const { key } = await connection.unary(Lock.method.lock, request);
+  const lease = await client.lease(900);
+  await stage.sleep(1500); // the puts must wait for a ping
+  await Promise.all([
+    burst(client, 2),
+    connection.unary(Lock.method.unlock, { key }),
+    connection.unary(Lock.method.lock, request),
+    lease.revoke(),
+    client.grantLease(900, { id: lease }),
+  ]);
+  assert.ok(await client.getKey(key));
+  assert.ok((await client.leases()).includes(lease.id));
+});
