@@ -223,8 +223,9 @@ function resolveAliases<Item>(method: string, parts: TxnParts, list: keyof TxnPa
     const value = Reflect.get(parts, name);
     if (value === undefined || value === null) continue;
     const items = itemsOf<Item>(value);
-    const isListOfObjects = Array.isArray(value) && value.some(isObject);
-    if (name !== list && !isListOfObjects && isUnrelated(list, items, { isListGiven: found !== undefined })) {
+    // Ignoring an invalid condition would make the write unconditional.
+    const mayBeUnrelated = name !== list && list !== "when" && Boolean(parts.do ?? parts.otherwise);
+    if (mayBeUnrelated && isUnrelated(value)) {
       warnOfOption(method, name, Object.keys(ALIASES));
       continue;
     }
@@ -238,18 +239,13 @@ function resolveAliases<Item>(method: string, parts: TxnParts, list: keyof TxnPa
 }
 
 /**
- * Whether the value of an alias is the application's own data, as in `{ do, failure: "cannot save" }`. An invalid value
- * that would be the only condition, or the only list of operations to run, is left for `toTxnRequest` to reject, unless
- * it is text. Ignoring `{ if: false, then }` would write unconditionally.
+ * Whether the value of an alias is the application's own data, as in `{ do, failure: "cannot save" }`. A list, a
+ * function or a promise may be meant to supply operations, so it is never ignored.
  */
-function isUnrelated(
-  list: keyof TxnParts,
-  items: readonly unknown[],
-  { isListGiven }: { readonly isListGiven: boolean },
-): boolean {
-  const flat = items.flat();
-  if (flat.length === 0 || flat.some((item) => COMPARISON.accepts(item) || OPERATION.accepts(item))) return false;
-  return isListGiven || list === "otherwise" || flat.every((item) => typeof item === "string");
+function isUnrelated(value: unknown): boolean {
+  if (typeof value === "function" || types.isPromise(value)) return false;
+  if (typeof value !== "object" || value === null) return true;
+  return !(Symbol.iterator in value || COMPARISON.accepts(value) || OPERATION.accepts(value));
 }
 
 export interface CommitOptions extends Cancellable, Pick<QueueOptions, "skipsQueue" | "queueSignal"> {}

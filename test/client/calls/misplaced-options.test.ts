@@ -20,6 +20,15 @@ testOnStage("txn throws instead of dropping a condition or an operation", async 
   }
   for (const invalid of [{ if: false }, { compare: [{ key: "k" }] }, { failure: [{ put: "k" }] }])
     await assert.rejects(client.txn({ do: [put], ...invalid }).commit(), TypeError);
+  const unsupported: object[] = [
+    { if: 'version("k") = 99', success: [put] },
+    { compare: ['mod("k") > "99"'], do: [put] },
+    { when: [never], do: [], else: () => [put] },
+    { when: [never], do: [], else: Promise.resolve([put]) },
+    { when: [never], do: [], failure: ["put k v"] },
+    { success: "put k v" },
+  ];
+  for (const parts of unsupported) await assert.rejects(async () => client.txn(parts).commit(), TypeError);
   warnings.length = 0;
 });
 
@@ -48,7 +57,7 @@ testOnStage("a turn and unrelated fields only cause a warning", async ({ other: 
     const options: object[] = [turn, { ...turn }, { when: new Date() }, { compare: kv }];
     for (const one of options) await client.put("k", "v", one);
     const fields = [turn, { failure: "text" }, { success: true }, { ops: [put] }, { kv }, { context: { request: {} } }];
-    for (const extra of fields) {
+    for (const extra of [...fields, { success: "text" }]) {
       const { responses } = await client.txn({ ...extra, do: [put] }).commit(turn);
       assert.equal(responses.length, 1);
     }
