@@ -517,8 +517,10 @@ export class Client implements AsyncDisposable {
   async tryLock(name: Bytes, ...rest: readonly LockArgument[]): Promise<unknown> {
     const { options, action } = lockArguments("client.tryLock", name, rest);
     const { signal } = options;
-    // Read first, so that trying a lock that is already held causes no write.
-    if ((await this.lockHolder(name, { signal })) !== undefined) return undefined;
+    // Read first, so that trying a lock that is already held causes no write. But a read would overtake a delayed
+    // release, which may be of this lock.
+    const readsFirst = !this.connection.hasDelayedRelease;
+    if (readsFirst && (await this.lockHolder(name, { signal })) !== undefined) return undefined;
     const lock = await Lock.tryAcquire(this.connection, { name, lease: this.#contenderLease(options), signal });
     if (lock === undefined) return undefined;
     return action === undefined ? lock : whileHeld(lock, action);

@@ -185,7 +185,7 @@ export class CallLimiter {
     const { ended, requestTimeoutMs } = this.connection;
     if (ended.aborted || signal?.aborted) return Promise.reject(this.errorFor(call));
     if (this.waiters.first === undefined) this.scheduleCheck();
-    if (!this.isMeasuringStall) void this.measureStall();
+    void this.measureStall();
     const deadlineMs = performance.now() + (call.timeoutMs ?? call.remainingMs ?? requestTimeoutMs);
     this.nextTimeoutMs = Math.min(this.nextTimeoutMs, deadlineMs);
     const { promise, resolve, reject } = Promise.withResolvers<CallSlot>();
@@ -276,7 +276,9 @@ export class CallLimiter {
     if (hasQueue || !slot.isLocalRead) this.progressMs = nowMs;
   }
 
-  private async measureStall(): Promise<void> {
+  /** Adds to `stalledMs` if the code that is starting calls keeps blocking the event loop. */
+  async measureStall(): Promise<void> {
+    if (this.isMeasuringStall) return;
     this.isMeasuringStall = true;
     const beganMs = performance.now();
     await Promise.resolve(); // resumes when the application's code has returned

@@ -38,7 +38,7 @@ import { KeyLeaseSupport } from "./key-lease-support.ts";
 import { dialerNetwork, type Network, tcpNetwork } from "./network.ts";
 import { PAGE_SIZES, type PageSizes } from "./page-sizes.ts";
 import { PickFirst } from "./pick-first.ts";
-import { isRelease, ReleaseOrder, type ReleaseOwner } from "./release-order.ts";
+import { isRelease, type ReleaseGate, ReleaseOrder, type ReleaseOwner } from "./release-order.ts";
 import { openStream, type Request, sendWithRetries } from "./request.ts";
 import { headersOf } from "./request-headers.ts";
 import { type Credentials, SignIn, type Token } from "./sign-in.ts";
@@ -75,8 +75,10 @@ export interface CallOptions extends Cancellable, QueueOptions {
 }
 
 export type RequestOptions = CallOptions &
-  Pick<Request, "onUnknown" | "onSent" | "isBackground"> & {
-    /** How long the call has already waited for the cluster. This time counts towards the dial timeout. */
+  Pick<Request, "onUnknown" | "onSent" | "onMemberLeft" | "isBackground"> & {
+    /** The value of `Connection.releaseGate` when the application started the write. Default: the current value. */
+    readonly releaseGate?: ReleaseGate;
+    /** How long the call has already waited. The part in which no member was reachable counts as dialing. */
     readonly waitedMs?: number;
   };
 
@@ -221,6 +223,16 @@ export class Connection {
     return this.discardTokenIfRejected(error, token);
   }
 
+  /** @internal Whether a release that had to wait for earlier writes is still in progress. */
+  get hasDelayedRelease(): boolean {
+    return this.#releases.delayed > 0;
+  }
+
+  /** @internal The gate for a write that starts now (see release-order.ts). */
+  get releaseGate(): ReleaseGate {
+    return this.#releases.gate;
+  }
+
   /** A signal that is aborted when the connection is closed. If a failure closed it, the reason is an RpcError. */
   get ended(): AbortSignal {
     return this.#end.signal;
@@ -301,7 +313,7 @@ export class Connection {
     const call = { ...options, kind: options.kind ?? "write", timeoutMs: msOf(options.timeoutMs), requireLeader, key };
     const path = pathOf(method);
     try {
-      return fromBinary(method.output, await this.#releases.send({ path, message, options: call }, request));
+      return fromBinary(method.output, await this.#releases.send({ path, message, options: call }));
     } catch (error) {
       const label = describeCall(path, key);
       throw error instanceof RpcError && error.call !== label ? labelWithCall(error, label) : error;
@@ -310,20 +322,24 @@ export class Connection {
 
   /**
    * @internal Like `unary`, but takes the method's path ("/package.Service/Method") and an encoded request, and
-   * resolves with the encoded response. `options.key` only serves to identify the call in errors.
+   * resolves with the encoded response. `given.key` only serves to identify the call in errors.
    */
   async request(
     path: string,
     message: Uint8Array,
-    options: RequestOptions & { readonly key?: Uint8Array | undefined },
+    given: RequestOptions & { readonly key?: Uint8Array | undefined },
   ): Promise<Uint8Array> {
     const { calls } = this.limiters;
+    let options = given;
     let slot: CallSlot | undefined;
     let failure: RpcError | undefined;
     const delaysReleases = options.kind !== "read" && !options.isBackground && !isRelease(path);
     // A caller that passes `onSent` has registered the write already.
     const onSent = options.onSent ?? (delaysReleases ? this.unsentWrites.add() : undefined);
     try {
+      const gate = options.releaseGate ?? this.releaseGate;
+      if (gate.waiting > 0 && delaysReleases && !options.skipsQueue && options.requireLeader !== false)
+        options = { ...options, ...(await this.#releases.waitAt(gate, options)) };
       if (isLimited(path, options))
         slot = calls.tryAcquire(message.length, options) ?? (await calls.enqueue(message.length, options));
       const remainingMs = slot?.remainingMs ?? options.remainingMs;
@@ -461,7 +477,8 @@ export class Connection {
     const nowMs = performance.now();
     const deadlineMs = nowMs + (options.remainingMs ?? options.timeoutMs ?? this.requestTimeoutMs);
     const { calls } = this.limiters;
-    const dialMs = Math.max(0, this.#dialTimeoutMs - (options.waitedMs ?? 0));
+    const dialedMs = Math.min(options.waitedMs ?? 0, this.#members.unreachableForMs);
+    const dialMs = Math.max(0, this.#dialTimeoutMs - dialedMs);
     const stalledBeforeMs = calls.stalledMs;
     return {
       path,
@@ -475,6 +492,7 @@ export class Connection {
       signal: options.signal,
       onUnknown: options.onUnknown,
       onSent: options.onSent,
+      onMemberLeft: options.onMemberLeft ?? options.onSent,
       onNoLeader: calls.markStuck,
       isBackground: options.isBackground,
       closed: this.#end.signal,

@@ -58,6 +58,8 @@ export class PickFirst {
   #connectedMs = Number.NEGATIVE_INFINITY;
   /** When `leave` last switched away from a member. */
   #switchedMs = Number.NEGATIVE_INFINITY;
+  /** When the client began to dial without having a connection. Undefined once it has connected. */
+  #unreachableSinceMs: number | undefined;
 
   constructor(options: PickFirstOptions) {
     this.#options = options;
@@ -72,6 +74,11 @@ export class PickFirst {
   /** Whether a member is connected now, or a connection was established since `timeMs`, even if no stream is free. */
   wasReachedSince(timeMs: number): boolean {
     return this.isConnected || this.#connectedMs >= timeMs;
+  }
+
+  /** For how long dialing has been unsuccessful, or 0 if a member has been reached since. */
+  get unreachableForMs(): number {
+    return this.#unreachableSinceMs === undefined ? 0 : performance.now() - this.#unreachableSinceMs;
   }
 
   /** Queues a call that found no `link`. Connections are added while calls are queued. */
@@ -133,6 +140,7 @@ export class PickFirst {
         await this.#pause();
         continue;
       }
+      if (!this.isConnected) this.#unreachableSinceMs ??= performance.now();
       const found = await this.#dial(Math.min(leftMs, this.#options.dialTimeoutMs));
       if (found instanceof UnreachableError) {
         if (this.isConnected) await this.#shareConnections();
@@ -202,6 +210,7 @@ export class PickFirst {
   }
 
   #use(link: MemberLink): void {
+    this.#unreachableSinceMs = undefined;
     this.#connectedMs = performance.now();
     this.#drop(({ channel }) => !channel.isUsable);
     this.#links = [...this.#links, link];
@@ -222,6 +231,7 @@ export class PickFirst {
   }
 
   #dropAllToSameTarget(link: MemberLink): void {
+    for (const other of this.#links) if (isSameTarget(other, link)) other.channel.reportMemberLeft();
     this.#drop((other) => isSameTarget(other, link));
   }
 

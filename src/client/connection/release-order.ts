@@ -7,26 +7,35 @@
 // neither later calls nor a write that blocks can delay it. Once a release waits, an abort no longer stops it, and
 // `close` sends it.
 //
-// Later calls may overtake a waiting release, unless they might acquire what it gives up. Otherwise, Unlock followed by
-// Lock would find the lock still held, succeed, and then lose the lock.
+// Later writes wait behind the release. Otherwise, `tryLock` would find the lock still held, and a revocation would
+// delete a key that was put after it. Reads, renewals and calls that skip the queue never wait. Each call waits only
+// for calls that were started before it, which rules out deadlocks.
 import { onAbort } from "../abort.ts";
 import { IndeterminateError } from "../errors.ts";
 import { performance } from "../real-time.ts";
 import { startResponseTimer } from "../within.ts";
-import { type CallLimiter, type LimitedCall, UnsentError } from "./call-limiter.ts";
+import { type CallLimiter, type LimitedCall, TIMEOUT_FRACTION_MIN, UnsentError } from "./call-limiter.ts";
 import type { Cleanup } from "./cleanup-retries.ts";
 import { cancellation, QUEUE_TIMEOUT, type Request } from "./request.ts";
 import type { Token } from "./sign-in.ts";
 import type { UnsentWrites } from "./unsent-writes.ts";
 
-const OWNERSHIP_METHODS: ReadonlyMap<string, { readonly kind: string; readonly isRelease: boolean }> = new Map([
-  ["/etcdserverpb.Lease/LeaseGrant", { kind: "lease", isRelease: false }],
-  ["/etcdserverpb.Lease/LeaseRevoke", { kind: "lease", isRelease: true }],
-  ["/v3lockpb.Lock/Lock", { kind: "lock", isRelease: false }],
-  ["/v3lockpb.Lock/Unlock", { kind: "lock", isRelease: true }],
-  ["/v3electionpb.Election/Campaign", { kind: "leadership", isRelease: false }],
-  ["/v3electionpb.Election/Resign", { kind: "leadership", isRelease: true }],
+const RELEASE_METHODS: ReadonlySet<string> = new Set([
+  "/etcdserverpb.Lease/LeaseRevoke",
+  "/v3lockpb.Lock/Unlock",
+  "/v3electionpb.Election/Resign",
 ]);
+
+/** Holds back the writes that were started after a waiting release. */
+export interface ReleaseGate {
+  /** Resolves when that release and all earlier ones have stopped waiting. */
+  readonly opened: Promise<void>;
+  /** Counts the release and the writes behind it. New writes wait until it is zero, so that they overtake neither. */
+  waiting: number;
+}
+
+/** The options that deduct a wait from a call's timeouts. */
+type TimeLeft = Pick<CallOptions, "timeoutMs" | "remainingMs" | "waitedMs">;
 
 /** Follows a release even after its call was aborted. The owner must register the release with `atClose` itself. */
 export interface ReleaseOwner {
@@ -36,7 +45,7 @@ export interface ReleaseOwner {
   settled(error?: unknown): void;
 }
 
-interface CallOptions extends LimitedCall, Pick<Request, "onSent"> {
+interface CallOptions extends LimitedCall {
   readonly kind: Request["kind"];
   readonly waitedMs?: number;
   readonly releaseOwner?: ReleaseOwner | undefined;
@@ -57,43 +66,41 @@ interface Call extends Cleanup {
 
 /** Whether the method with this gRPC path gives up ownership. */
 export function isRelease(path: string): boolean {
-  return OWNERSHIP_METHODS.get(path)?.isRelease === true;
+  return RELEASE_METHODS.has(path);
 }
 
 export class ReleaseOrder {
   /** The delayed releases that `close` must send. */
   readonly pending = new Set<Cleanup>();
+  /** The number of delayed releases that are waiting or in flight. */
+  delayed = 0;
+  /** The gate for a write that starts now. */
+  gate: ReleaseGate = { opened: Promise.resolve(), waiting: 0 };
   private readonly connection: OrderedConnection;
-  /** For each resource with delayed releases, resolves when all of them have ended. */
-  private readonly delayed = new Map<string, Promise<unknown>>();
 
   constructor(connection: OrderedConnection) {
     this.connection = connection;
   }
 
-  /** Sends a unary call like `Connection.request`, in the order described above. `request` is the decoded message. */
-  send(call: Call, request: object): Promise<Uint8Array> {
-    const method = OWNERSHIP_METHODS.get(call.path);
-    if (method === undefined) return this.connection.request(call.path, call.message, call.options);
-    // Leases are distinguished by their ids. All raw locks count as one resource, and so do all raw elections.
-    const resource = "ID" in request ? `${method.kind} ${request.ID}` : method.kind;
-    return method.isRelease ? this.release(call, resource) : this.acquire(call, resource);
+  /** Sends a unary call like `Connection.request`, but delays a release as described above. */
+  send(call: Call): Promise<Uint8Array> {
+    return isRelease(call.path) ? this.release(call) : this.connection.request(call.path, call.message, call.options);
   }
 
-  private async acquire({ path, message, options }: Call, resource: string): Promise<Uint8Array> {
-    const released = this.delayed.get(resource);
-    if (released === undefined) return await this.connection.request(path, message, options);
-    const onSent = this.connection.unsentWrites.add();
+  /** Waits until a write may pass `gate`. Rejects with UnsentError after a timeout or a cancellation. */
+  async waitAt(gate: ReleaseGate, call: LimitedCall): Promise<TimeLeft> {
+    gate.waiting++;
     try {
-      const delayed = { ...options, onSent, remainingMs: await this.waitFor(released, options) };
-      options.onDequeued?.();
-      return await this.connection.request(path, message, delayed);
+      const timeLeft = await this.waitFor(gate.opened, { ...call, signal: call.queueSignal ?? call.signal });
+      call.onDequeued?.();
+      return timeLeft;
     } finally {
-      onSent();
+      // The write resumes one microtask after this function returns.
+      void Promise.resolve().then(() => gate.waiting--);
     }
   }
 
-  private release(call: Call, resource: string): Promise<Uint8Array> {
+  private release(call: Call): Promise<Uint8Array> {
     const { ended, unsentWrites } = this.connection;
     const { signal, skipsQueue, releaseOwner: owner } = call.options;
     const earlierWrites = skipsQueue || signal?.aborted || ended.aborted ? undefined : unsentWrites.barrier();
@@ -104,26 +111,27 @@ export class ReleaseOrder {
         : this.releaseAfter(earlierWrites, call);
     if (owner !== undefined) response.then(() => owner.settled(), owner.settled);
     if (earlierWrites === undefined) return response;
-    const settled: Promise<unknown> = Promise.allSettled([this.delayed.get(resource), response]).then(() => {
-      if (this.delayed.get(resource) === settled) this.delayed.delete(resource);
-    });
-    this.delayed.set(resource, settled);
     return this.unlessCancelled(response, signal);
   }
 
   private async releaseAfter(earlierWrites: Promise<void>, call: Call): Promise<Uint8Array> {
     const { connection } = this;
     const { releaseOwner: owner, timeoutMs } = call.options;
-    const beganMs = performance.now();
     if (owner === undefined) this.pending.add(call);
+    // A request's timeout starts only after authentication, so the wait includes the token.
+    const ready = earlierWrites.then(() => connection.token());
+    const waited = this.waitFor(ready, { timeoutMs }).finally(owner?.waitEnded);
+    const gate: ReleaseGate = {
+      opened: Promise.allSettled([this.gate.opened, waited]).then(() => void gate.waiting--),
+      waiting: 1,
+    };
+    this.gate = gate;
+    this.delayed++;
     try {
-      // A request's timeout starts only after authentication, so the wait includes the token.
-      const ready = earlierWrites.then(() => connection.token());
-      const remainingMs = await this.waitFor(ready, { timeoutMs }).finally(owner?.waitEnded);
-      const waitedMs = performance.now() - Math.max(beganMs, connection.limiters.calls.progressMs);
-      const options = { ...call.options, signal: undefined, remainingMs, waitedMs };
-      return await connection.request(call.path, call.message, options);
+      const timeLeft = await waited;
+      return await connection.request(call.path, call.message, { ...call.options, ...timeLeft, signal: undefined });
     } finally {
+      this.delayed--;
       this.pending.delete(call);
     }
   }
@@ -136,21 +144,23 @@ export class ReleaseOrder {
   }
 
   /**
-   * Waits for `event`, and resolves with what is left of the call's timeout, in milliseconds. As in the call queue,
+   * Waits for `event`, and resolves with what is left of the call's timeouts. As in the call queue,
    * responses restart the default timeout. Rejects with UnsentError after a timeout or a cancellation.
    */
   private async waitFor(
     event: Promise<unknown>,
-    { timeoutMs, signal }: Pick<CallOptions, "timeoutMs" | "signal">,
-  ): Promise<number> {
+    { timeoutMs, remainingMs: initialMs, signal }: LimitedCall,
+  ): Promise<TimeLeft> {
     const { requestTimeoutMs, limiters } = this.connection;
     const { calls } = limiters;
     const beganMs = performance.now();
     const stalledBeforeMs = calls.stalledMs;
+    void calls.measureStall();
+    const sinceMs = (): number => beganMs + calls.stalledMs - stalledBeforeMs;
     const leftMs = (): number => {
       if (timeoutMs !== undefined) return beganMs + timeoutMs - performance.now();
-      const restartedMs = Math.max(beganMs + calls.stalledMs - stalledBeforeMs, calls.progressMs);
-      return restartedMs + requestTimeoutMs - performance.now();
+      const deadlineMs = Math.max(sinceMs() + (initialMs ?? requestTimeoutMs), calls.progressMs + requestTimeoutMs);
+      return deadlineMs - performance.now();
     };
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     event.then(resolve, reject);
@@ -171,7 +181,9 @@ export class ReleaseOrder {
     }
     const remainingMs = leftMs();
     if (remainingMs <= 0) throw timedOut();
-    return remainingMs;
+    const waitedMs = Math.max(0, performance.now() - sinceMs());
+    if (timeoutMs !== undefined) return { timeoutMs: remainingMs, waitedMs };
+    return { remainingMs: Math.max(remainingMs, TIMEOUT_FRACTION_MIN * requestTimeoutMs), waitedMs };
   }
 
   /** Calls `listener` if the signal is aborted or the client is closed, until the returned function is called. */

@@ -53,6 +53,8 @@ export interface Request extends Background {
   readonly onUnknown?: (() => void) | undefined;
   /** Called for each attempt, once no later request on its connection can overtake it. */
   readonly onSent?: (() => void) | undefined;
+  /** Called if the client leaves the member during an attempt, which may then hang until its deadline. */
+  readonly onMemberLeft?: (() => void) | undefined;
   /** Called after each attempt that a member has rejected because it has no leader. */
   readonly onNoLeader?: (() => void) | undefined;
   /** Aborted when the client is closed. */
@@ -245,7 +247,7 @@ async function waitForLink(
  * the request when it resumes.
  */
 function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request): Promise<CallOutcome> {
-  const { kind, signal, message } = request;
+  const { kind, signal, message, onMemberLeft } = request;
   const headers = headersOf({ ...request, endpoint });
   environment?.sending(channel.socket, request.path);
   return new Promise((resolve) => {
@@ -255,7 +257,7 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
       resolve(outcome);
     };
     const isSafeToResend = kind !== "write";
-    const stream = channel.call(headers, message, { isMovable: isSafeToResend, finished: settle });
+    const stream = channel.call(headers, message, { isMovable: isSafeToResend, finished: settle, onMemberLeft });
     if (request.onSent !== undefined) stream.whenSent(request.onSent);
     const stop = (outcome: CallOutcome): void => {
       stream.reset();

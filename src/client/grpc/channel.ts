@@ -42,6 +42,14 @@ interface OpenStream {
   readonly kind: StreamKind;
   /** When the stream was opened, in wall-clock milliseconds. */
   readonly openedAt: number;
+  readonly onMemberLeft: (() => void) | undefined;
+}
+
+interface UnaryOptions {
+  readonly isMovable: boolean;
+  readonly finished: (outcome: CallOutcome) => void;
+  /** Called, possibly more than once, if the server is silent or the client switches members during the call. */
+  readonly onMemberLeft?: (() => void) | undefined;
 }
 
 /** A request that is sent just before the connection closes. Its response is ignored. */
@@ -174,12 +182,8 @@ export class Channel {
   /**
    * Sends a unary request. `finished` is called once, unless the returned stream is reset first. Requires `canOpen`.
    */
-  call(
-    headers: Uint8Array,
-    message: Uint8Array,
-    { isMovable, finished }: { readonly isMovable: boolean; readonly finished: (outcome: CallOutcome) => void },
-  ): ClientStream {
-    const stream = this.#open(headers, new UnaryCall(finished), isMovable ? "movable call" : "call");
+  call(headers: Uint8Array, message: Uint8Array, { isMovable, finished, onMemberLeft }: UnaryOptions): ClientStream {
+    const stream = this.#open(headers, new UnaryCall(finished), isMovable ? "movable call" : "call", onMemberLeft);
     stream.sendData(messagePrefixOf(message));
     stream.sendData(message);
     stream.end();
@@ -207,6 +211,11 @@ export class Channel {
   /** Whether the socket has been destroyed, which ends all calls. */
   get isOver(): boolean {
     return this.#socket.destroyed;
+  }
+
+  /** Tells the calls in flight that the client no longer relies on their member. The calls continue. */
+  reportMemberLeft(): void {
+    for (const { onMemberLeft } of this.#streams.values()) onMemberLeft?.();
   }
 
   /** Accepts no new calls, and closes the connection when those in flight have ended. */
@@ -262,7 +271,7 @@ export class Channel {
     if (!this.#options.isBackground) this.#socket.ref?.();
   }
 
-  #open(headers: Uint8Array, listener: ResponseListener, kind: StreamKind): ClientStream {
+  #open(headers: Uint8Array, listener: ResponseListener, kind: StreamKind, onMemberLeft?: () => void): ClientStream {
     assert(this.#connection.canOpen, "a stream is opened within the server's limit");
     const stream = this.#connection.open(headers, listener);
     if (this.#streams.size === 0) this.#keepProcessAlive();
@@ -270,7 +279,7 @@ export class Channel {
     // Calls and the first stream expect prompt "answers". Further streams are given more time to "start".
     const isAdditionalStream = !isCall(kind) && this.#streams.size > 0;
     this.#expect(isAdditionalStream ? "start" : "answers");
-    this.#streams.set(stream.id, { stream, kind, openedAt: RealDate.now() });
+    this.#streams.set(stream.id, { stream, kind, openedAt: RealDate.now(), onMemberLeft });
     return stream;
   }
 
@@ -397,6 +406,7 @@ export class Channel {
     clearTimeout(this.#livenessTimer);
     this.#endProof();
     if (wasOpen) this.#options.failed(error);
+    if (this.#isSilent) this.reportMemberLeft();
     // Fail everything that can be retried elsewhere. A plain call waits for as long as its response may still arrive.
     for (const { stream, kind } of this.#streams.values()) {
       const keepsWaiting = kind === "call" || (kind === "download" && this.#isSilent);

@@ -48,7 +48,7 @@ export async function put(
 export async function increment(
   connection: Connection,
   request: MessageInitShape<typeof IncrementRequestSchema>,
-  call: Call & Pick<RequestOptions, "onSent">,
+  call: Call & Pick<RequestOptions, "onSent" | "onMemberLeft" | "releaseGate">,
 ): Promise<IncrementResult> {
   const options = { ...call, kind: "write", key: request.key } as const;
   const message = encodeIncrementRequest(request);

@@ -11,6 +11,7 @@ import { Lease } from "../../protocol/etcd/proto/index.ts";
 import { checkOptions, is, isOn, type OptionRules, rule } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
 import { FeatureSupport } from "../connection/feature-support.ts";
+import type { ReleaseGate } from "../connection/release-order.ts";
 import { errorNameOf } from "../error-names.ts";
 import { IndeterminateError } from "../errors.ts";
 import { newKeyLease, ttlOf } from "../expiring-put.ts";
@@ -50,8 +51,9 @@ interface Increment extends Cancellable {
   readonly key: Uint8Array;
   readonly delta: number;
   readonly ttlSeconds: number | undefined;
-  /** Defined if releases wait for this increment. See `UnsentWrites.add`. */
-  readonly onSent: (() => void) | undefined;
+  /** Stops releases from waiting for this increment. See `UnsentWrites.add`. */
+  readonly onSent: () => void;
+  readonly releaseGate: ReleaseGate;
 }
 
 const METHOD = "client.increment";
@@ -85,17 +87,14 @@ export class Counters {
     const { signal } = options;
     const ttlSeconds = ttlOf(METHOD, { ttlSeconds: options.ttlSeconds });
     const name = toMapKey(key);
-    // A release must not wait for an increment behind an update, whose callback may be waiting for that release.
-    const delaysReleases = this.#usesRpc && !this.#queues.hasExclusiveCall(name);
-    const onSent = delaysReleases ? this.#client.connection.unsentWrites.add() : undefined;
-    const call = { key: toBytes(key), delta: Number(options.by ?? 1), ttlSeconds, signal, onSent };
+    const { unsentWrites, releaseGate } = this.#client.connection;
+    const delta = Number(options.by ?? 1);
+    const call = { key: toBytes(key), delta, ttlSeconds, signal, releaseGate, onSent: unsentWrites.add() };
     const canRunConcurrently = (): boolean => this.#isRpcConfirmed;
-    const result = await this.#queues.run(
-      name,
-      signal,
-      (turn) => this.#incrementInTurn(call, turn),
-      canRunConcurrently,
-    );
+    // A release must wait neither for a hung member, nor for an update, which may be waiting for that release.
+    const onBlocked = call.onSent;
+    const action = (turn: QueueTurn) => this.#incrementInTurn(call, turn);
+    const result = await this.#queues.run(name, signal, action, canRunConcurrently, onBlocked);
     const { value, lease } = result;
     if (!isOn(options.withExpiry)) return value;
     if (lease === 0n) return { value, expiresAt: undefined };
@@ -113,20 +112,25 @@ export class Counters {
       const result = this.#usesRpc ? await this.#send(call, turn) : undefined;
       if (result !== undefined) return result;
     } finally {
-      call.onSent?.();
+      call.onSent();
     }
+    turn.markBlocking();
     return await this.#fallbacks.run(toMapKey(call.key), call.signal, () => this.#update(call, turn));
   }
 
   /** Sends the Increment RPC. Resolves with undefined if the cluster does not support it. */
   async #send(call: Increment, turn: QueueTurn): Promise<IncrementResult | undefined> {
     const { connection } = this.#client;
-    const { key, delta, ttlSeconds, signal, onSent } = call;
+    const { key, delta, ttlSeconds, signal, onSent, releaseGate } = call;
+    const onMemberLeft = (): void => {
+      onSent();
+      turn.markBlocking();
+    };
     const lease = ttlSeconds === undefined ? undefined : newKeyLease(connection, ttlSeconds);
     const request = { key, delta: BigInt(delta), ttlSeconds: BigInt(lease?.ttlSeconds ?? 0), lease: lease?.id ?? 0n };
     try {
       const result = await turn.ask((remainingMs) =>
-        sendIncrement(connection, request, { signal, remainingMs, onSent }),
+        sendIncrement(connection, request, { signal, remainingMs, onSent, onMemberLeft, releaseGate }),
       );
       this.#isRpcConfirmed = true;
       return result;

@@ -53,8 +53,10 @@ class Queue extends LinkedList<Waiter> {
   /** The number of turns in progress, and whether they are shared. */
   turns = 0;
   isShared = false;
-  /** The number of calls, waiting or in progress, that never share a turn. */
-  exclusiveCalls = 0;
+  /** The calls that may take arbitrarily long: those that never share a turn, and those that called `markBlocking`. */
+  blockingCalls = 0;
+  /** The `onBlocked` listeners of the waiting calls. */
+  readonly blockListeners = new Set<() => void>();
 }
 
 export class KeyQueues {
@@ -72,37 +74,46 @@ export class KeyQueues {
     return this.#queues.has(name);
   }
 
-  /** Whether a call that never shares its turn, such as an update, is waiting or in progress for the key `name`. */
-  hasExclusiveCall(name: string): boolean {
-    return (this.#queues.get(name)?.exclusiveCalls ?? 0) > 0;
-  }
-
   /**
    * Waits for a turn in the queue of the key `name`, and then runs `action`. The turn is exclusive unless `canShare`
    * returns true when it begins. If the signal is aborted or the client is closed first, `action` runs immediately
-   * without a turn, and must detect the cancellation itself.
+   * without a turn, and must detect the cancellation itself. `onBlocked` is called if the call is, or comes to be, behind
+   * a call that may take arbitrarily long, such as an update.
    */
   async run<T>(
     name: string,
     signal: AbortSignal | undefined,
     action: (turn: QueueTurn) => Promise<T>,
     canShare = NEVER_SHARES,
+    onBlocked?: () => void,
   ): Promise<T> {
     const connection = this.#connection;
     const joinedMs = performance.now();
     const signals = [signal, connection.ended];
     const queue = this.#queues.get(name) ?? new Queue();
     this.#queues.set(name, queue);
-    if (canShare === NEVER_SHARES) queue.exclusiveCalls++;
+    let isBlocking = canShare === NEVER_SHARES;
+    if (isBlocking) queue.blockingCalls++;
     let hasTurn = false;
     if (queue.first === undefined) hasTurn = this.#tryBeginTurn(queue, canShare());
-    if (!hasTurn) hasTurn = await waitForTurn(queue, canShare, signals);
+    if (!hasTurn) {
+      if (queue.blockingCalls > 0) onBlocked?.();
+      else if (onBlocked !== undefined) queue.blockListeners.add(onBlocked);
+      hasTurn = await waitForTurn(queue, canShare, signals);
+      if (onBlocked !== undefined) queue.blockListeners.delete(onBlocked);
+    }
+    const markBlocking = (): void => {
+      if (!isBlocking) queue.blockingCalls++;
+      isBlocking = true;
+      for (const listener of queue.blockListeners) listener();
+      queue.blockListeners.clear();
+    };
     // A cancelled call runs out of turn, and must not start the timeout of the other calls.
     const responseWait = hasTurn ? queue.responseWait : new ResponseWait();
     try {
-      return await action(new QueueTurn({ connection, responseWait, joinedMs, signals }));
+      return await action(new QueueTurn({ connection, responseWait, joinedMs, signals, markBlocking }));
     } finally {
-      if (canShare === NEVER_SHARES) queue.exclusiveCalls--;
+      if (isBlocking) queue.blockingCalls--;
       if (hasTurn) this.#endTurn(name, queue);
     }
   }
@@ -152,6 +163,7 @@ interface TurnContext {
   readonly connection: Connection;
   readonly responseWait: ResponseWait;
   readonly joinedMs: number;
+  readonly markBlocking: () => void;
   readonly signals: readonly (AbortSignal | undefined)[];
 }
 
@@ -161,6 +173,11 @@ export class QueueTurn {
 
   constructor(context: TurnContext) {
     this.#context = context;
+  }
+
+  /** Tells the calls that wait for this turn that it may take arbitrarily long. */
+  markBlocking(): void {
+    this.#context.markBlocking();
   }
 
   /**

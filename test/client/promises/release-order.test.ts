@@ -182,3 +182,69 @@ testOnStage("a waiting release does not undo a later acquisition of the same lea
   assert.ok(await client.getKey(key));
   assert.ok((await client.leases()).includes(lease.id));
 });
+
+function increments(client: Client, length: number): Promise<unknown> {
+  return Promise.all(Array.from({ length }, () => client.increment("n")));
+}
+
+const BACKLOGS: Record<string, (client: Client) => Promise<unknown>> = {
+  "a large put": (client) => client.put("large", "v".repeat(1_200_000)),
+  "queued puts": (client) => {
+    client.connection.limiters.calls.inFlightMax = { calls: LIMIT, bytes: 10_000 };
+    return burst(client);
+  },
+  "queued increments": (client) => increments(client, 250),
+};
+
+for (const [backlog, start] of Object.entries(BACKLOGS)) {
+  testOnStage(`later writes keep their order behind a release that waits for ${backlog}`, async ({ other: client }) => {
+    const lock = await client.lock("name");
+    const [, , again] = await Promise.all([start(client), lock.release(), client.tryLock("name")]);
+    assert.ok(again);
+    const lease = await client.grantLease(60);
+    await client.put("count", "10", { lease });
+    await Promise.all([
+      start(client),
+      client.revokeLease(lease),
+      client.grantLease(60, { id: lease }),
+      client.put("k", "v", { lease }),
+      client.increment("count").then((count) => assert.equal(count, 1)),
+    ]);
+    assert.ok(await client.getKey("k"));
+  });
+
+  testOnStage(
+    `a release does not wait for ${backlog} at a member that the client has left`,
+    async (stage) => {
+      const { client } = stage.program();
+      const locks = [await client.lock("before"), await client.lock("after")];
+      stage.run.network.cut((...ends) => ends.includes("m1") && ends.some((name) => name.startsWith("program")));
+      for (const lock of locks) {
+        start(client).catch(() => undefined);
+        await stage.sleep(50);
+        assertTime(await stage.timeOf(lock.release()), 0, 2000);
+      }
+      client.close();
+    },
+    { size: 3 },
+  );
+}
+
+testOnStage("a release does not deadlock with increments that fall back to updates", async (stage) => {
+  stage.downgrade(5);
+  const lock = await stage.other.lock("name");
+  assertTime(await stage.timeOf(Promise.all([increments(stage.other, 3), lock.release()])), 0, 500);
+});
+
+testOnStage("a release that has waited on a live connection has time to reconnect", async (stage) => {
+  const program = stage.program({ dialTimeoutMs: 200 });
+  const { client } = program;
+  const lock = await client.lock("name");
+  const finishWrite = client.connection.unsentWrites.add();
+  const released = lock.release();
+  await stage.sleep(500);
+  program.disconnect();
+  await stage.sleep(10);
+  finishWrite();
+  await released;
+});
