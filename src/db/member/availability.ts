@@ -24,7 +24,7 @@ interface AvailabilityParts {
   readonly disk: MemberDisk;
   readonly config: Pick<MemberConfig, "name" | "electionTimeoutMs">;
   readonly storage: Pick<MemberStorage, "memberId">;
-  readonly peers: MemberPeers & { isRejected?(member: bigint): boolean };
+  readonly peers: Pick<MemberPeers, "isRejected">;
   readonly clock: Clock;
   readonly log: EventLog;
 }

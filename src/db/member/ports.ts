@@ -166,6 +166,8 @@ export interface PeerLinks {
 
 /** The network between members. */
 export interface MemberPeers extends PeerLinks {
+  /** Whether authentication with a member fails. A network that has no handshakes omits this method. */
+  isRejected?(member: MemberId): boolean;
   /** Starts delivering to `listener`. */
   connect(listener: PeerListener): void;
   /** Delivers each message at most once, and never throws. */
