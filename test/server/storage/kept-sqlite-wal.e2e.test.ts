@@ -5,7 +5,7 @@ import { appendFileSync, cpSync, readFileSync, rmSync, statSync, truncateSync, w
 import path from "node:path";
 import { test } from "node:test";
 import { walBytes } from "../../../src/db/adapters/sqlite/wal-file.ts";
-import { checkOut, type Release, skipWithout } from "../../releases/releases.ts";
+import { checkOut, skipWithout } from "../../releases/releases.ts";
 import { eventually } from "../../support/eventually.ts";
 import { MIB, PrivateVolume, withoutVolumes } from "../../support/private-volume.ts";
 import { runKeelson } from "../../support/run-program.ts";
@@ -13,7 +13,7 @@ import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { CheckedMember } from "./checked-member.ts";
 
 /** Release 0.6.0, which expects the file of an empty WAL to be empty. */
-const TRUNCATING_RELEASE = "6a7e1b27" as Release;
+const TRUNCATING_RELEASE = "6a7e1b27";
 
 /** Writes a key, and waits until the store's file with this suffix contains it. */
 async function commit(member: CheckedMember, suffix: "" | "-wal" = ""): Promise<string> {
