@@ -11,8 +11,12 @@
 import { Worker, type WorkerOptions } from "node:worker_threads";
 
 const PRELOAD_ANY_MODULE = ["--require", "node:path"];
-/** The user's `--import` modules are meant for the main thread, but Node would also run them before a data: URL. */
-const IMPORT_OPTION = /(?<!\S)(?:--import(?:=|\s+)(?:"(?:\\.|[^"\\])*"|[^\s"])+|"--import=(?:\\.|[^"\\])*")/g;
+/**
+ * The parts of NODE_OPTIONS that a thread needs to find packages. Other preloaded modules are meant for the main thread.
+ * Removing only those would not work: Node rejects process-wide options, such as `--use-openssl-ca`, in an edited value.
+ */
+const RESOLUTION_OPTION =
+  /(?<!\S)(?:--preserve-symlinks|(?:--require|-r)[ =]+(?:"[^"]*\.pnp\.c?js"|\S*\.pnp\.c?js))(?!\S)/g;
 
 interface ThreadOptions extends Pick<WorkerOptions, "workerData" | "transferList" | "resourceLimits"> {
   /** The default is the environment of this process. */
@@ -26,7 +30,7 @@ interface ThreadOptions extends Pick<WorkerOptions, "workerData" | "transferList
 export function startThread(source: string, { env = process.env, ...options }: ThreadOptions = {}): Worker {
   return new Worker(new URL(`data:text/javascript,${encodeURIComponent(source)}`), {
     ...options,
-    env: { ...env, NODE_OPTIONS: env["NODE_OPTIONS"]?.replace(IMPORT_OPTION, "") ?? "" },
+    env: { ...env, NODE_OPTIONS: env["NODE_OPTIONS"]?.match(RESOLUTION_OPTION)?.join(" ") ?? "" },
     execArgv: PRELOAD_ANY_MODULE,
   });
 }
