@@ -20,6 +20,7 @@ const LISTED: Readonly<Record<string, string>> = {
   "test/embedded/full-volume.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/releases/compare/tables.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/full-volume.e2e.test.ts": NEEDS_LOOP_DEVICES,
+  "test/server/storage/kept-sqlite-wal.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/power-loss.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/sqlite-shell.e2e.test.ts": NEEDS_LOOP_DEVICES,
 };
