@@ -3,6 +3,7 @@
 // Files with other names, such as `1.sqlite.bak`, belong to the operator, and are never deleted.
 import { existsSync, lstatSync, readdirSync, renameSync, rmdirSync, rmSync } from "node:fs";
 import path from "node:path";
+import { isSystemError } from "../../../base/index.ts";
 import { syncNow } from "../directories.ts";
 import { LMDB } from "../lmdb/lmdb-format.ts";
 import { SQLITE } from "../sqlite/sqlite-format.ts";
@@ -47,7 +48,12 @@ export function removeAllGenerations(directory: string): void {
   removeOwnFiles(directory, (name) => parseName(name) !== undefined);
   syncNow(directory);
   removeOwnFiles(directory, () => true);
-  if (readdirSync(directory).length === 0) rmdirSync(directory);
+  try {
+    rmdirSync(directory);
+  } catch (error) {
+    // Listing the directory first would not do, because a writer thread that is starting can still create a WAL.
+    if (!isSystemError(error) || (error.code !== "ENOTEMPTY" && error.code !== "EEXIST")) throw error;
+  }
 }
 
 /** Deletes a database file and its companion file, if they exist. */
