@@ -41,7 +41,7 @@ export type Finding = Cell & Verdict;
 interface ComparisonOptions {
   readonly candidate: Build;
   readonly baselines: readonly Build[];
-  /** The number of rows, or of repeated cells, that run at a time. */
+  /** The number of rows that run at a time. A repetition counts as two. */
   readonly jobs: number;
   readonly onProgress?: (text: string) => void;
 }
@@ -96,8 +96,10 @@ export async function compareBuilds(
     const first = await compare(cell, selected, 0);
     if ("notRun" in first) return await repeat(cell, [cell.operation], []);
     if (first.regressions.length === 0) return first;
-    // If the cell alone shows no difference, the cause may be an earlier operation on the same cluster.
-    for (const operations of [[cell.operation], selected]) {
+    // If the cell alone shows no problem, the cause may be an earlier operation on the same cluster. A duration is not
+    // worth a whole row, because on a busy machine most rows have one that differs by chance.
+    const hasProblem = first.regressions.some((label) => label !== "slower");
+    for (const operations of hasProblem ? [[cell.operation], selected] : [[cell.operation]]) {
       const verdict = await repeat(cell, operations, first.regressions);
       if ("notRun" in verdict || verdict.regressions.length > 0) return verdict;
     }
@@ -110,7 +112,7 @@ export async function compareBuilds(
   });
 
   const findings: Finding[] = [];
-  await inParallel(jobs, selections, async ({ row, operations }) => {
+  await inParallel(Math.ceil(jobs / 2), selections, async ({ row, operations }) => {
     for (const operation of operations) {
       const cells = baselines.map((baseline) => ({ row, operation, baseline }));
       findings.push(
