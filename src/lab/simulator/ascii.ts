@@ -13,3 +13,13 @@ export function decodeAscii(bytes: Uint8Array): string {
   for (const byte of bytes) text += String.fromCharCode(byte);
   return text;
 }
+
+/** Turns any text into one line with one byte per character. Ordinary text is unchanged, because NUL is the escape. */
+export function escapeText(text: string): string {
+  return text.replace(/[\0\n\u0100-\uffff]/g, (unit) => `\0${unit.charCodeAt(0).toString(16)};`);
+}
+
+/** Reverses `escapeText`. */
+export function unescapeText(text: string): string {
+  return text.replace(/\0([\da-f]+);/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
+}

@@ -64,9 +64,14 @@ test("a core command survives an encoding round trip", () => {
   }
 });
 
-test("a snapshot preserves values with line breaks", () => {
+test("a snapshot preserves values with any characters", () => {
   const store = new KeyValueStore();
-  const value = "a\n\n1=\0n\0z\0\n";
+  const value = "a\n\n1=\0n\0a;€😀\0\n";
   store.apply({ client: 0, seq: 1, kind: "put", key: 1, value, expected: "" });
   assert.equal(KeyValueStore.decode(store.encode()).get(1), value);
+});
+
+test("a cas with a large key and any characters survives an encoding round trip", () => {
+  const command: CoreCommand = { client: 1, seq: 1, kind: "cas", key: 999_999_999, value: "€\n1", expected: "\0a;\n" };
+  assert.deepEqual(decodeCommand(encodeCommand(command)), command);
 });

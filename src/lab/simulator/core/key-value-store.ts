@@ -1,6 +1,6 @@
 // The state machine of the core's replicas: a small key-value store with an incremental hash. It keeps each client's
 // last result, so that a retry is applied once (dissertation §6.3).
-import { decodeAscii, encodeAscii } from "../ascii.ts";
+import { decodeAscii, encodeAscii, escapeText, unescapeText } from "../ascii.ts";
 import { HASH_START, hashText, mix } from "../hash.ts";
 import type { CoreCommand } from "./command.ts";
 
@@ -52,7 +52,7 @@ export class KeyValueStore {
 
   /** Encodes the whole store, for a snapshot. */
   encode(): Uint8Array {
-    const cells = [...this.#cells].map(([key, { text }]) => `${key}=${escapeLines(text)}`);
+    const cells = [...this.#cells].map(([key, { text }]) => `${key}=${escapeText(text)}`);
     const sessions = [...this.#sessions].map(([client, { seq, result }]) => `${client}#${seq}#${result}`);
     return encodeAscii(`${cells.sort().join("\n")}\n\n${sessions.sort().join("\n")}`);
   }
@@ -62,7 +62,7 @@ export class KeyValueStore {
     const [cells = "", sessions = ""] = decodeAscii(bytes).split("\n\n");
     for (const line of cells.split("\n").filter((each) => each !== "")) {
       const at = line.indexOf("=");
-      const text = unescapeLines(line.slice(at + 1));
+      const text = unescapeText(line.slice(at + 1));
       store.#setCell(Number(line.slice(0, at)), { text, hash: hashText(HASH_START, text) });
     }
     for (const line of sessions.split("\n").filter((each) => each !== "")) {
@@ -104,15 +104,6 @@ export class KeyValueStore {
     this.#hash = (this.#hash + hashOfSession(client, session)) >>> 0;
     this.#sessions.set(client, session);
   }
-}
-
-/** A snapshot has one line per key. NUL is the escape character, so that ordinary values keep their size. */
-function escapeLines(text: string): string {
-  return text.replaceAll("\0", "\0z").replaceAll("\n", "\0n");
-}
-
-function unescapeLines(text: string): string {
-  return text.replaceAll("\0n", "\n").replaceAll("\0z", "\0");
 }
 
 function hashOfCell(key: number, { hash }: Cell): number {

@@ -17,18 +17,11 @@ function parse(write: Record<string, unknown>, { system = "core" } = {}) {
   return parseScenarioFile(JSON.stringify({ ...file, system, settings, decisions }), "file").scenario;
 }
 
-test("a core scenario with a write that cannot be encoded is rejected", () => {
-  assert.throws(() => parse({ key: 65_536 }), /decisions\[1\]\.request\.key: .* 0 to 65535/);
-  assert.throws(() => parse({ value: "5 €" }), /value: .*Latin-1/);
-  assert.throws(() => parse({ kind: "append", value: "😀" }), /value: .*Latin-1/);
-  assert.throws(() => parse({ kind: "cas", expected: "€" }), /expected: .*Latin-1/);
-  assert.throws(() => parse({ kind: "cas", value: "a\nb" }), /line break/);
-});
-
-test("unusual writes that a system can encode pass", () => {
-  const core = parse({ key: 65_535, value: "ÿ\n\n=\0n" });
+test("scenarios with unusual keys and values pass", () => {
+  const core = parse({ key: 1_000_000_000, value: "€😀ÿ\n\n=\0n" });
   const members = parse({ key: 1_000_000_000, value: "5 €\n" }, { system: "members" });
-  for (const scenario of [core, members]) {
+  const cas = parse({ kind: "cas", key: 65_536, value: "a\nb", expected: "€" });
+  for (const scenario of [core, cas, members]) {
     const { violation, answered } = runScenario(scenario);
     assert.deepEqual([violation, answered], [undefined, 2]);
   }

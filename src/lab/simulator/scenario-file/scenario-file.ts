@@ -2,7 +2,6 @@
 
 import { messageOf, parseJsonInput, UsageError } from "../../../base/index.ts";
 import { raftConfig } from "../../../raft/index.ts";
-import { encodingProblem, isWriteKind } from "../core/command.ts";
 import { defaultDatabase, defaultSettings, type Scenario } from "../scenario.ts";
 import type { RunSettings } from "../settings.ts";
 import type { RuleViolation } from "../violation.ts";
@@ -67,11 +66,8 @@ export function parseScenarioFile(text: string, file: string): ScenarioFile {
   }
   const { seed, expect, liveness, decisions } = parsed.data;
   const settings = settingsOf(parsed.data, file);
-  for (const [at, decision] of decisions.entries()) {
-    const context = { settings, place: `${file}: decisions[${at}]` };
-    requireNames(decision, context);
-    requireEncodable(decision, context);
-  }
+  for (const [at, decision] of decisions.entries())
+    requireNames(decision, { settings, place: `${file}: decisions[${at}]` });
   return { expect, scenario: { seed, liveness, settings, decisions: decisions.map(withoutUndefined) } };
 }
 
@@ -166,18 +162,6 @@ function requireNames(
   const unknownName = named.find((name) => !known.includes(name));
   if (unknownName !== undefined)
     throw new ScenarioFileError(`${place}: unknown name ${unknownName}; expected one of ${known.join(", ")}`);
-}
-
-/** Rejects a write that the core would alter, which would be reported as a violation. */
-function requireEncodable(
-  decision: ScenarioText["decisions"][number],
-  { settings, place }: { settings: RunSettings; place: string },
-): void {
-  if (settings.database !== undefined || decision.type !== "operation") return;
-  const { kind, key, value = "", expected = "" } = decision.request;
-  if (!isWriteKind(kind)) return;
-  const problem = encodingProblem({ kind, key, value, expected });
-  if (problem !== undefined) throw new ScenarioFileError(`${place}.request.${problem} with the system "core"`);
 }
 
 /** Returns a deep copy without the fields whose value is undefined. */
