@@ -160,6 +160,7 @@ export function startMember(configured: MemberConfig, host: MemberHost): Running
       member.stop();
       loop.handle((now) => replica.flush(now));
       await loop.idle();
+      await space.finishCompaction(loop);
       loop.handle(() => leaseNote?.stopped(replica));
       loop.end();
       peers.close();

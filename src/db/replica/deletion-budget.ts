@@ -14,6 +14,8 @@ export class DeletionBudget {
   remaining = Number.POSITIVE_INFINITY;
   /** Set by the host while the last measurement is outdated. The next `renew` clears it. */
   isSuspended = false;
+  /** The free space that deletions never use. */
+  floorBytes = COMPACTION_FLOOR_BYTES;
   /** During a measurement in the background: the number of deletions that it may miss. */
   private missed: number | undefined;
   private uncommitted = 0;
@@ -39,7 +41,7 @@ export class DeletionBudget {
     const unmeasured = this.missed ?? this.unflushedDeletions(unflushedCommits);
     this.missed = undefined;
     this.isSuspended = false;
-    this.remaining = Math.floor((FREE_SHARE * (freeBytes - COMPACTION_FLOOR_BYTES)) / DELETION_DISK_BYTES) - unmeasured;
+    this.remaining = Math.floor((FREE_SHARE * (freeBytes - this.floorBytes)) / DELETION_DISK_BYTES) - unmeasured;
   }
 
   spend(deletions: number): void {

@@ -397,7 +397,7 @@ export class Replica {
   }
 
   /** Lets a host that measures the disk in the background coordinate its measurements with a compaction. */
-  get deletionBudget(): Pick<DeletionBudget, "isExhausted" | "isSuspended" | "beginMeasurement"> {
+  get deletionBudget(): Pick<DeletionBudget, "isExhausted" | "isSuspended" | "floorBytes" | "beginMeasurement"> {
     return this.maintenance.deletionBudget;
   }
 

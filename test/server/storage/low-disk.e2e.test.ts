@@ -36,3 +36,20 @@ test("the Raft log stays within a volume that is smaller than its size limit", {
     }`,
   );
 });
+
+test("a clean shutdown finishes a compaction that needs several measurements of the disk", { skip }, () => {
+  onVolume(
+    128,
+    `${start([])}
+    const { globSync } = await import("node:fs");
+    const { DatabaseSync } = await import("node:sqlite");
+    await Promise.all(Array.from({ length: 3000 }, () => client.put("key", Buffer.alloc(500))));
+    const { header } = await client.put("key", "");
+    leave(16 * MIB);
+    await client.compact(header.revision);
+    await cluster.members[0].stop();
+    const file = new DatabaseSync(globSync(dir + "/**/*.sqlite")[0]);
+    const { pages } = file.prepare("SELECT page_count - freelist_count AS pages FROM pragma_page_count, pragma_freelist_count").get();
+    assert.ok(pages < 20, pages + " pages are in use");`,
+  );
+});

@@ -112,3 +112,10 @@ test("after a slow query, the first write to an idle member with little space wa
   await respond(free(100));
   assert.deepEqual([space.isBusy(1), disk.blockingQueries], [false, 1]);
 });
+
+test("a small compaction finishes with less than 1 MiB free, if writes are not limited", async () => {
+  const { store, compact, respond } = memberWith({ freeMib: 0.5 });
+  compact();
+  await respond(free(0.5));
+  assert.equal(store.compaction, "done");
+});

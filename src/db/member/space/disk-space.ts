@@ -10,11 +10,14 @@ import { assert } from "../../../base/index.ts";
 import {
   AMPLE_BYTES,
   COMMIT_BYTES,
+  COMPACTION_FLOOR_BYTES_MIN,
   ROTATION_ROOM_BYTES,
   WRITE_FLOOR_BYTES,
   WRITE_MARGIN_BYTES,
 } from "../../mvcc/index.ts";
 import type { FreeSpace, StoreFormat } from "../ports.ts";
+import type { ReplicaLoop } from "../replica-loop.ts";
+import { sleep } from "../sleep.ts";
 import { FreeSpaceQuery } from "./free-space-query.ts";
 import type { LoopAccess, SpaceParts } from "./parts.ts";
 import { diskPressure } from "./pressure.ts";
@@ -28,6 +31,8 @@ const STORE_COPIES = 2;
 const WRITE_FACTOR = STORE_COPIES + 1;
 const MEASURE_MS = 1000;
 const FLUSH_POLL_MS = 2;
+/** How long a shutdown keeps measuring the disk for a compaction. */
+const SHUTDOWN_MS = 5000;
 /** The disk is measured ahead of schedule if the log or the store grows by this fraction of `guaranteedBytes`. */
 const GROWTH_SHARE = 1 / 32;
 
@@ -74,6 +79,7 @@ export class DiskSpace {
   constructor(parts: Parts, { limitsWrites = true } = {}) {
     this.parts = parts;
     this.limitsWrites = limitsWrites;
+    if (!limitsWrites) parts.replica.deletionBudget.floorBytes = COMPACTION_FLOOR_BYTES_MIN;
     this.query = new FreeSpaceQuery(parts);
     this.measure({ mayBlock: true });
   }
@@ -115,6 +121,23 @@ export class DiskSpace {
   /** Lets a compaction that waits for a measurement continue during the shutdown, if space was ample before. */
   stop(): void {
     if (this.freeBytes > AMPLE_BYTES) this.parts.replica.deletionBudget.isSuspended = false;
+  }
+
+  /**
+   * Renews the deletion budget of a compaction during the shutdown, until it finishes, the disk is full or SHUTDOWN_MS
+   * have passed. With `limitsWrites`, it only ends a suspension. Call this after `stop`, when the loop is idle.
+   */
+  async finishCompaction(loop: Pick<ReplicaLoop, "isEnded" | "idle">): Promise<void> {
+    const { member, replica, clock, handle } = this.parts;
+    const budget = replica.deletionBudget;
+    const deadline = clock.now() + SHUTDOWN_MS;
+    while (!loop.isEnded && member.watchable.store.compaction === "running" && clock.now() < deadline) {
+      const mayGainBudget = this.hasNewCommitCount || this.measured.unflushedCommits > 0;
+      if (!budget.isSuspended && (this.limitsWrites || !budget.isExhausted || !mayGainBudget)) return;
+      if (budget.isSuspended || this.hasNewCommitCount) handle(() => this.measure());
+      await sleep(clock, FLUSH_POLL_MS);
+      await loop.idle();
+    }
   }
 
   /** A compaction waits for a current measurement. If space was ample before, a slow query delays it only briefly. */

@@ -2,6 +2,7 @@
 // when space runs low, defragmenting, and disarming the NOSPACE alarm.
 
 import { type Effects, type MemberCommand, spaceFor } from "../../replica/index.ts";
+import type { ReplicaLoop } from "../replica-loop.ts";
 import type { WriteGate } from "../replicated-member.ts";
 import { defragmentWhenDue } from "./defragment.ts";
 import { DiskSpace } from "./disk-space.ts";
@@ -55,5 +56,10 @@ export class SpaceKeeper implements WriteGate {
   stop(): void {
     this.disk.stop();
     this.stopping.abort();
+  }
+
+  /** See `DiskSpace.finishCompaction`. */
+  finishCompaction(loop: ReplicaLoop): Promise<void> {
+    return this.disk.finishCompaction(loop);
   }
 }

@@ -77,6 +77,9 @@ export const COMPACTION_FLOOR_BYTES = MIB;
 /** The free space that the copy of the last log segment leaves at startup. */
 export const SEGMENT_COPY_FLOOR_BYTES = MIB;
 
+/** Replaces COMPACTION_FLOOR_BYTES if writes are not limited, because they continue below that level too. */
+export const COMPACTION_FLOOR_BYTES_MIN = 128 * 1024;
+
 /** The log may have this size however little space is free. */
 export const DISK_LOG_BYTES_MIN = 64 * 1024;
 
