@@ -517,10 +517,11 @@ export class Client implements AsyncDisposable {
   async tryLock(name: Bytes, ...rest: readonly LockArgument[]): Promise<unknown> {
     const { options, action } = lockArguments("client.tryLock", name, rest);
     const { signal } = options;
-    // Read first, so that trying a lock that is already held causes no write. But a read would overtake a delayed
+    // Read first, so that trying a lock that is already held causes no write. But the read can overtake a delayed
     // release, which may be of this lock.
-    const readsFirst = !this.connection.hasDelayedRelease;
-    if (readsFirst && (await this.lockHolder(name, { signal })) !== undefined) return undefined;
+    const mayBeReleased = this.connection.hasDelayedRelease;
+    const isHeld = (await this.lockHolder(name, { signal })) !== undefined;
+    if (isHeld && !mayBeReleased) return undefined;
     const lock = await Lock.tryAcquire(this.connection, { name, lease: this.#contenderLease(options), signal });
     if (lock === undefined) return undefined;
     return action === undefined ? lock : whileHeld(lock, action);

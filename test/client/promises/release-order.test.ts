@@ -248,3 +248,13 @@ testOnStage("a release that has waited on a live connection has time to reconnec
   finishWrite();
   await released;
 });
+
+testOnStage("a waiting release does not change the error of an aborted tryLock", async ({ other: client }) => {
+  const lock = await client.lock("name");
+  const earlier = Promise.all([increments(client, 250), lock.release()]);
+  const controller = new AbortController();
+  const attempt = client.tryLock("unrelated", { signal: controller.signal });
+  controller.abort();
+  await assert.rejects(attempt, { name: "RpcError", code: "cancelled" });
+  await earlier;
+});
