@@ -12,5 +12,51 @@ export interface AcceptedDifference {
 
 /** The key is the version of the build under test. */
 export const ACCEPTED: Readonly<Record<string, readonly AcceptedDifference[]>> = {
-  "0.6.1": [],
+  "0.6.1": [
+    {
+      comparedWith: ["0.5.0"],
+      cells: "client/slow/{burst,steady}",
+      regressions: ["slower"],
+      reason: "A client has at most 1,024 calls in flight, and programs written for 0.6.0 rely on that limit.",
+    },
+    {
+      comparedWith: ["0.5.0"],
+      cells: "client/*/{burst,steady}/{put,put-with-ttl,delete,txn,increment,add-role,grant-lease,lease}-aborted",
+      regressions: ["error (RpcError cancelled)"],
+      reason: "As in 0.6.0, a write that is aborted in the call queue was never sent, so it is not indeterminate.",
+    },
+    {
+      comparedWith: ["0.5.0"],
+      cells: "client/*/*/update-callback-aborted",
+      regressions: ["error (RpcError cancelled)"],
+      reason:
+        "An aborted update rejects with its callback's error in 0.5.0, but does not wait for the callback in 0.6.0.",
+    },
+    {
+      comparedWith: ["0.5.0"],
+      cells: "client/{leader-crash,leader-hang}/*/backup",
+      regressions: ["slower"],
+      reason: "A backup waits 6 seconds longer for a silent member, as in 0.6.0. In 0.5.0, a short pause made it fail.",
+    },
+    {
+      comparedWith: ["0.5.0"],
+      cells: "client/leader-hang/steady/{release,resign,revoke}-after-puts-aborted",
+      regressions: ["reordered"],
+      reason:
+        "0.5.0 abandons an aborted release, but 0.6.0 retries it at another member. The hung member can apply earlier writes after that: their order is promised only on a healthy connection.",
+    },
+    {
+      comparedWith: ["0.5.0", "0.6.0"],
+      cells: "client/*/*/{release,resign,revoke,revoke-id}-after-puts-aborted",
+      regressions: ["error (IndeterminateError cancelled)"],
+      reason: "A release that is aborted while it waits for earlier writes continues, so its outcome is unknown.",
+    },
+    {
+      comparedWith: ["0.5.0"],
+      cells: "members/production/unreachable-peers/go-client",
+      regressions: ["slower"],
+      reason:
+        "A restarted member whose peers are silent makes Go calls wait, as in 0.6.0, so that they outlast a cluster restart.",
+    },
+  ],
 };
