@@ -69,6 +69,10 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       // After a restart, the members have not checked any password, so they must start their bcrypt threads.
       await restartMembers(deployment);
       await start();
+      afterwards(async () => {
+        await using root = deployment.connect({ credentials: ROOT_USER });
+        if (deployment.kind !== "production") await root.auth.disable();
+      });
       for (const endpoints of [
         deployment.cluster.clientUrls,
         ...deployment.members.map(({ clientUrl }) => clientUrl),
@@ -76,20 +80,22 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
         await using user = deployment.connect({ endpoints, credentials: ROOT_USER });
         assert.ok(await user.getKey("initial/0"));
       }
-      afterwards(async () => {
-        await using root = deployment.connect({ credentials: ROOT_USER });
-        if (deployment.kind !== "production") await root.auth.disable();
-      });
     },
   },
   "go-client": {
-    async run({ deployment, start }) {
+    async run({ deployment, client, start }) {
       const missing = skipWithoutEtcd35();
       if (missing !== false) throw new Error(missing);
+      await client.auth.addUser("app");
+      for (const role of numberedKeys("role-", 10)) {
+        await client.auth.addRole(role);
+        await client.auth.grantRole("app", role);
+      }
       await start();
-      // Each command grants a lease, locks and unlocks on one client, which uses all members in turn.
-      for (const name of numberedKeys("job-", 3))
-        await deployment.runCommand(path.join(ETCD_35, "etcdctl"), ["lock", name, "sleep", "0.2"]);
+      // Each command makes several calls on one client, which uses all members in turn. The first reads each role.
+      const etcdctl = path.join(ETCD_35, "etcdctl");
+      await deployment.runCommand(etcdctl, ["user", "get", "app", "--detail"]);
+      await deployment.runCommand(etcdctl, ["lock", "job", "sleep", "0.2"]);
     },
   },
   "own-client": {
