@@ -247,9 +247,9 @@ async function waitForLink(
  * the request when it resumes.
  */
 function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request): Promise<CallOutcome> {
-  const { kind, signal, message, onMemberLeft } = request;
-  const headers = headersOf({ ...request, endpoint });
-  environment?.sending(channel.socket, request.path);
+  const { kind, signal, message, onMemberLeft, path, requireLeader, metadata } = request;
+  const headers = headersOf({ endpoint, path, requireLeader, metadata });
+  environment?.sending(channel.socket, path);
   return new Promise((resolve) => {
     const settle = (outcome: CallOutcome): void => {
       cancelTimer?.();
