@@ -25,6 +25,8 @@ export interface Engines {
   remove(name: string): void;
   /** The free bytes of the engines' file system. If the method is absent, space is unlimited. */
   freeBytes?(): number;
+  /** The disk space that a new engine allocates in advance for its commits. The default is 0. */
+  readonly preallocatedBytes?: number;
 }
 
 /**

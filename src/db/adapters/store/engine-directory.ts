@@ -8,6 +8,7 @@ import { CorruptionError, type Identity, StorageError } from "../../wal/index.ts
 import { freeBytes, makeDirectory, syncNow } from "../directories.ts";
 import { LMDB } from "../lmdb/lmdb-format.ts";
 import { SQLITE } from "../sqlite/sqlite-format.ts";
+import { KEPT_WAL_BYTES } from "../sqlite/wal-file.ts";
 import { withStorageError } from "../storage-errors.ts";
 import { type ConversionOptions, DiskEngine, type DiskEngineOptions } from "./disk-engine.ts";
 import {
@@ -65,6 +66,10 @@ export class EngineDirectory implements Engines {
   /** Returns "lmdb" if any open engine has not been converted yet. */
   get format(): FileFormat["name"] {
     return [...this.openEngines.values()].some(({ format }) => format === LMDB) ? "lmdb" : "sqlite";
+  }
+
+  get preallocatedBytes(): number {
+    return this.version < SQLITE_VERSION ? 0 : KEPT_WAL_BYTES;
   }
 
   list(): readonly string[] {

@@ -15,7 +15,7 @@ const RETRY_TICKS = 600;
 const REJECTION_TICKS = 50;
 
 export class ReceiverSpace {
-  private readonly engines: Pick<Engines, "freeBytes">;
+  private readonly engines: Pick<Engines, "freeBytes" | "preallocatedBytes">;
   private readonly observer: ReplicaObserver;
   private transfer = { freeBytesAtStart: 0, receivedBytes: 0 };
   /** Set if the last transfer did not fit. `neededBytes` is the least free space that it would have needed. */
@@ -23,7 +23,7 @@ export class ReceiverSpace {
   private ticks = 0;
   private nextRejectionTick = 0;
 
-  constructor(engines: Pick<Engines, "freeBytes">, observer: ReplicaObserver) {
+  constructor(engines: Pick<Engines, "freeBytes" | "preallocatedBytes">, observer: ReplicaObserver) {
     this.engines = engines;
     this.observer = observer;
   }
@@ -56,7 +56,10 @@ export class ReceiverSpace {
     const { freeBytesAtStart, receivedBytes } = this.transfer;
     // The unflushed commits, the commit that is being filled and this chunk have yet to reach the disk.
     const unwrittenBytes = Math.min(receivedBytes, (chunk.unflushedCommits + 1) * COMMIT_BYTES) + chunk.bytes;
-    const requiredBytes = STORED_FACTOR * unwrittenBytes + TRANSFER_RESERVE_BYTES;
+    // They first use the space that the new store has preallocated, which is no longer reported as free.
+    const { preallocatedBytes = 0 } = this.engines;
+    const growthBytes = Math.max(0, STORED_FACTOR * unwrittenBytes - preallocatedBytes);
+    const requiredBytes = growthBytes + TRANSFER_RESERVE_BYTES;
     const freeBytes = this.freeBytes();
     if (freeBytes >= requiredBytes) {
       this.transfer.receivedBytes += chunk.bytes;
@@ -64,7 +67,8 @@ export class ReceiverSpace {
     }
     if (chunk.unflushedCommits > 0) return "unknown";
     // Estimate the size of the partial store from the drop in free space. Other files may have grown too, so cap it.
-    const writtenBytes = Math.min(Math.max(0, freeBytesAtStart - freeBytes), STORED_FACTOR * receivedBytes);
+    const writtenBytesMax = STORED_FACTOR * receivedBytes + preallocatedBytes;
+    const writtenBytes = Math.min(Math.max(0, freeBytesAtStart - freeBytes), writtenBytesMax);
     const neededBytes = writtenBytes + requiredBytes;
     this.shortage = { neededBytes, retryAtTick: this.ticks + RETRY_TICKS };
     this.observer.snapshotDoesNotFit?.({ neededBytesMin: neededBytes, freeBytes: freeBytes + writtenBytes });
