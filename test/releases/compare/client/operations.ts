@@ -45,7 +45,7 @@ const CALLS: Readonly<Record<string, Operation>> = {
   list: returns(1, async ({ client, key, options }) => (await collect(client.list(key, options))).length),
   history: returns(1, async ({ client, key, options }) => (await collect(client.history(key, options))).length),
   status: returns(false, async ({ client, options }) => (await client.maintenance.status(options)).isLearner),
-  members: returns(3, async ({ client, options }) => (await client.cluster.members(options)).length),
+  "member-list": returns(3, async ({ client, options }) => (await client.cluster.members(options)).length),
   "add-role": returns(undefined, ({ client, key, options }) => client.auth.addRole(key, options)),
   backup: returns(
     true,
