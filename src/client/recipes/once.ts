@@ -57,10 +57,9 @@ export async function once<T>(
   checkValue("client.once", "the job", job, is.callback);
   checkOptions("client.once", options, ONCE_OPTIONS);
   const { ifInterrupted, ttlSeconds, signal } = options;
-  if (ttlSeconds && ifInterrupted !== "rerun") {
-    const keptFor = options.keepSeconds ? "as long as keepSeconds says" : "one day, after which the job can run again";
+  if (ttlSeconds && !options.keepSeconds && ifInterrupted !== "rerun") {
     warnOnce(
-      `client.once: ttlSeconds is ignored in "skip" mode, so the key is kept for ${keptFor}`,
+      'client.once: ttlSeconds is ignored in "skip" mode, so the key is kept for one day, after which the job can run again',
       () => "; use keepSeconds to change that time",
     );
   }
