@@ -86,9 +86,9 @@ export interface LimitedCall extends QueueOptions {
 
 /** Permission to send one call. Pass it to `release` when the call has ended. */
 export interface CallSlot {
-  /** The load that includes this call, or undefined if the call has bypassed the queue. */
-  readonly load: Load | undefined;
-  readonly isLocalRead: boolean;
+  /** The load that includes this call. */
+  readonly load: Load;
+  readonly isLocalRead?: boolean;
   readonly bytes: number;
   /** What is left of the timeout, if the call has waited in the queue. */
   readonly remainingMs: number | undefined;
@@ -154,6 +154,8 @@ export class CallLimiter {
   /** The local reads among `waiters`, and all local reads in flight. */
   private readonly localWaiters = new LinkedList<LocalEntry>();
   private readonly localInFlight: Load = { calls: 0, bytes: 0 };
+  /** The reads in flight that have bypassed the queue. They are not part of `inFlight`. */
+  private readonly bypassing: Load = { calls: 0, bytes: 0 };
   /** When a read that bypassed the queue last got a response. */
   private bypassRespondedMs = Number.NEGATIVE_INFINITY;
   /** Whether a member has reported "no leader", or a probe has become due, since the last response. */
@@ -220,7 +222,7 @@ export class CallLimiter {
 
   /** Frees the slot of a call that has ended. `error` is undefined if the call has succeeded. */
   release(slot: CallSlot, error: RpcError | undefined): void {
-    if (slot.load !== undefined) addLoad(slot.load, -1, -slot.bytes);
+    addLoad(slot.load, -1, -slot.bytes);
     if (slot.isLocalRead) addLoad(this.localInFlight, -1, -slot.bytes);
     const wasProbe = this.probes.delete(slot);
     if (isOutage(error)) this.outage = error;
@@ -243,13 +245,9 @@ export class CallLimiter {
     return calls < this.inFlightMax.calls && bytes < this.inFlightMax.bytes;
   }
 
-  private occupy(
-    load: Load | undefined,
-    { call, bytes }: Pick<Waiter, "call" | "bytes">,
-    remainingMs?: number,
-  ): CallSlot {
+  private occupy(load: Load, { call, bytes }: Pick<Waiter, "call" | "bytes">, remainingMs?: number): CallSlot {
     const slot = { load, isLocalRead: isLocalRead(call), bytes, remainingMs };
-    if (load !== undefined) addLoad(load, 1, bytes);
+    addLoad(load, 1, bytes);
     if (slot.isLocalRead) addLoad(this.localInFlight, 1, bytes);
     return slot;
   }
@@ -261,7 +259,7 @@ export class CallLimiter {
 
   private recordResponse(slot: CallSlot, { wasProbe }: { readonly wasProbe: boolean }): void {
     const nowMs = performance.now();
-    if (slot.load === undefined) {
+    if (slot.load === this.bypassing) {
       this.bypassRespondedMs = nowMs;
       return;
     }
@@ -299,7 +297,7 @@ export class CallLimiter {
     const leftMs = this.deadlineOf(waiter) - performance.now();
     if (leftMs <= 0) return this.fail(waiter);
     const minimumMs = waiter.call.timeoutMs === undefined ? TIMEOUT_FRACTION_MIN * this.connection.requestTimeoutMs : 0;
-    const slot = this.occupy(isBypass ? undefined : this.inFlight, waiter, Math.max(leftMs, minimumMs));
+    const slot = this.occupy(isBypass ? this.bypassing : this.inFlight, waiter, Math.max(leftMs, minimumMs));
     if (isProbe) this.probes.add(slot);
     this.remove(waiter);
     waiter.call.onDequeued?.();
