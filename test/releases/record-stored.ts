@@ -168,6 +168,9 @@ async function recordSqliteWal({ checkout, directory }: Place, version: number):
   });
   const store = await readStore(member, LEASES, undefined);
   await member.kill();
+  const walFiles = globSync(path.join(member.dataDir, "member/store/*/*-wal"));
+  if (!walFiles.some((file) => readFileSync(file).includes("swapped")))
+    throw new Error("the backup ended too early to keep the writes in SQLite's WAL; record again on an idle machine");
   return store;
 }
 
