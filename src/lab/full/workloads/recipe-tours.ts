@@ -171,7 +171,8 @@ async function testOnce(scenario: Scenario): Promise<void> {
       if (throws) throw CALLBACK_ERROR;
       return "returned";
     };
-    const call = client.once(key, job, { ifInterrupted, keepSeconds, ttlSeconds, signal });
+    const lockOptions = ifInterrupted === "rerun" && { ttlSeconds };
+    const call = client.once(key, job, { ifInterrupted, keepSeconds, ...lockOptions, signal });
     return call.then((result) => (result.ran ? result.value : "skipped"), catchCallbackError);
   };
   const throws = random.chance(0.4);
