@@ -19,7 +19,7 @@ export const OUTSIDE_GATE = [
   "test/etcd/{etcd-3.5,certificates/generated,differential/tester,clients/{patroni,kubernetes}}.e2e.test.ts",
   "test/{cli/etcdctl-parity,etcd/{etcd-directory,stopped-member}}.e2e.test.ts",
   // The tools for long runs.
-  "test/{bench/{locks,peers},releases/compare/tables,scripts/fresh-seeds}.e2e.test.ts",
+  "test/{bench/{locks,peers},scripts/{compare-releases,fresh-seeds}}.e2e.test.ts",
   "test/torture/{availability/availability,network/network,soak/soak}.e2e.test.ts",
   "test/lab/{campaign/{command,shard-command},explain/any-trace,simulator/replay/replay}.sim.test.ts",
   // Slow scenarios of the database and of the course's replica.

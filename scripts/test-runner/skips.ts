@@ -18,7 +18,7 @@ const LISTED: Readonly<Record<string, string>> = {
   "test/deploy/image.deploy.test.ts": "needs the right to create a memory cgroup below its own",
   // A container usually has no loop devices, and GitHub does not run tests as root.
   "test/embedded/full-volume.e2e.test.ts": NEEDS_LOOP_DEVICES,
-  "test/releases/compare/tables.e2e.test.ts": NEEDS_LOOP_DEVICES,
+  "test/scripts/compare-releases.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/full-volume.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/kept-sqlite-wal.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/power-loss.e2e.test.ts": NEEDS_LOOP_DEVICES,

@@ -1,18 +1,20 @@
-// Checks that the tables can detect a regression: their operations succeed normally, and known regressions are found.
+// Checks that `npm run compare-releases` can detect regressions: its operations succeed normally, and it finds a known one.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { test } from "node:test";
-import { withoutVolumes } from "../../support/private-volume.ts";
-import { runProgram } from "../../support/run-program.ts";
-import { skipWithoutEtcd35 } from "../../support/system-programs.ts";
-import { skipWithout } from "../releases.ts";
-import { workingTreeBuild } from "./builds.ts";
-import { problemsIn } from "./outcome.ts";
-import { ROWS } from "./rows.ts";
+import { workingTreeBuild } from "../releases/compare/builds.ts";
+import { problemsIn } from "../releases/compare/outcome.ts";
+import { ROWS } from "../releases/compare/rows.ts";
+import { skipWithout } from "../releases/releases.ts";
+import { withoutVolumes } from "../support/private-volume.ts";
+import { runProgram } from "../support/run-program.ts";
+import { skipWithoutEtcd35 } from "../support/system-programs.ts";
 
 const build = await workingTreeBuild();
 const compareReleases = (...words: string[]) =>
-  runProgram(process.execPath, [path.join(import.meta.dirname, "main.ts"), ...words], { timeoutMs: 280_000 });
+  runProgram(process.execPath, [path.join(import.meta.dirname, "../releases/compare/main.ts"), ...words], {
+    timeoutMs: 280_000,
+  });
 
 for (const row of ROWS.filter(({ name }) => /\/(normal|healthy\/idle)$/.test(name))) {
   const skip = !row.isSimulated && (withoutVolumes || skipWithoutEtcd35());
