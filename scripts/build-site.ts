@@ -77,13 +77,20 @@ const withoutJsonSchema: Plugin = {
   },
 };
 
-/** zod imports its utilities through a re-exported namespace, from which esbuild cannot remove unused functions. */
+/** Matches the methods of zod's strings that check a format, such as `email` and `uuid`. */
+const STRING_FORMAT_METHODS = /(?<=\$constructor\("ZodString",[^}]*\}, \{).*?(?=\n\}\);)/s;
+
+/**
+ * zod imports its utilities through a re-exported namespace, from which esbuild cannot remove unused functions. Nor can
+ * esbuild remove the string formats, which scenario files don't use.
+ */
 const withoutUnusedZodUtilities: Plugin = {
   name: "without-unused-zod-utilities",
   setup({ onLoad }) {
     onLoad({ filter: /[\\/]zod[\\/]v4[\\/]classic[\\/]schemas\.js$/ }, ({ path: file }) => ({
       contents: readFileSync(file, "utf8")
         .replace('import { util } from "../core/index.js"', 'import * as util from "../core/util.js"')
+        .replace(STRING_FORMAT_METHODS, "")
         .replaceAll("core.util.", "util."),
     }));
   },
