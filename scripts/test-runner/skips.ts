@@ -16,7 +16,7 @@ const LISTED: Readonly<Record<string, string>> = {
   "test/etcd/differential/tester.e2e.test.ts": "only etcd 3.4 carries these requests out",
   // A container usually gets its cgroup read-only.
   "test/deploy/image.deploy.test.ts": "needs the right to create a memory cgroup below its own",
-  // A container usually has no loop devices, and GitHub does not run tests as root.
+  // An unprivileged container has no loop devices.
   "test/embedded/full-volume.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/scripts/compare-releases.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/full-volume.e2e.test.ts": NEEDS_LOOP_DEVICES,
