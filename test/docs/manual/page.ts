@@ -21,7 +21,7 @@ export interface Block {
 
 /**
  * The blocks of each section that has some, by heading. Text before the first section has the page's title as its
- * heading.
+ * heading. Diagrams are omitted, because they contain nothing to run.
  */
 export function sectionsOf(page: string): ReadonlyMap<string, readonly Block[]> {
   const sections = new Map<string, Block[]>();
@@ -31,7 +31,7 @@ export function sectionsOf(page: string): ReadonlyMap<string, readonly Block[]> 
     /^#+ (.*)$|^ *(```|~~~)(.*)\n([\s\S]*?)^ *\2$/gm,
   )) {
     if (title !== undefined) heading = title;
-    else sections.set(heading, [...(sections.get(heading) ?? []), { language, text }]);
+    else if (language !== "mermaid") sections.set(heading, [...(sections.get(heading) ?? []), { language, text }]);
   }
   return sections;
 }
