@@ -255,14 +255,17 @@ export class Wal {
   /**
    * Returns the next task that can run concurrently with appends, or undefined if there is none or one is in flight. In
    * order of priority, the tasks are: raising the synced mark (if `isMarkDue`), deleting obsolete files, and preparing
-   * the spare file (if `hasRoom`, meaning that the disk has space for it).
+   * the spare file (if `hasRoom`, meaning that the disk has space for it). By default, the spare is due once the last
+   * segment is half full.
    */
   background({
     isMarkDue,
     hasRoom = true,
+    isSpareDue = this.isHalfFull,
   }: {
     readonly isMarkDue: boolean;
     readonly hasRoom?: boolean;
+    readonly isSpareDue?: boolean;
   }): Work | undefined {
     this.requireAlive();
     if (this.inBackground) return undefined;
@@ -272,7 +275,7 @@ export class Wal {
     }
     const pruning = this.prune();
     if (pruning !== undefined) return pruning;
-    return hasRoom ? this.prepareSpare() : undefined;
+    return hasRoom && isSpareDue ? this.prepareSpare() : undefined;
   }
 
   /**
@@ -395,9 +398,9 @@ export class Wal {
     return this.backgroundWork([...operations, { type: "sync-directory" }], () => undefined);
   }
 
-  /** Fills the next segment with zeros, once the current one is half full. */
+  /** Fills the next segment with zeros. */
   private prepareSpare(): Work | undefined {
-    if (this.spare !== "none" || !this.isHalfFull) return undefined;
+    if (this.spare !== "none") return undefined;
     this.spare = "preparing";
     const operations: DiskOperation[] = [
       { type: "create", name: SPARE_FILE, length: this.segmentBytes },

@@ -102,3 +102,17 @@ test("the entries in memory are still dropped at the size limit, or with compact
   assert.equal(writeWithoutFollower({ logBytesMax: 25 * SEGMENT_BYTES }), 1);
   assert.equal(writeWithoutFollower({ compactsUnderPressure: true }), 1);
 });
+
+test("a WAL that is trimmed to one segment keeps the freed space as its spare", () => {
+  const cluster = started({ limits: { snapshotCount: 10_000, keepEntries: 5000, diskLogBytesMin: 1 } });
+  const leader = leaderOf(cluster);
+  const wal = leader.replica["wal"];
+  leader.replica.setDiskSpace({ freeBytes: 0, roomBytes: Number.POSITIVE_INFINITY });
+  const firstSegment = wal.tail.name;
+  for (let number = 0; wal.tail.name === firstSegment || !wal.tail.isOnlySegment; number++) {
+    assert.ok(number < PUTS, "the WAL is trimmed");
+    cluster.propose(leader, put(`k${number}`, "x".repeat(500)));
+    cluster.run(200);
+  }
+  cluster.until(() => wal.nextSegmentBytes === 0, { what: "the spare segment" });
+});

@@ -6,7 +6,8 @@
 //
 // Optional work leaves a reserve, or ends:
 // - The log's files are limited to a share of the free space (log-compactor.ts).
-// - The next log segment is preallocated only if it fits together with a commit (background.ts).
+// - The next log segment is preallocated only if it fits together with a commit, or if it replaces the last segment
+//   that the limit has freed (background.ts).
 // - Backups, snapshot transfers and slowly read ranges are aborted (`threatensDisk`, open-views.ts, drain-timeout.ts).
 // - A follower rejects a snapshot that does not fit (receiver-space.ts).
 // - A defragmentation, conversion, restore or repair checks that its copy fits (copy-rows.ts, replacement.ts).

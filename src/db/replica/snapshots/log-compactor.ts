@@ -92,6 +92,11 @@ export class LogCompactor {
     this.followers = new ActiveFollowers(node, limits.keepEntries);
   }
 
+  /** Whether the disk limit has made the WAL shorter than the log in memory. */
+  get isWalTrimmed(): boolean {
+    return this.savedIndex > this.compactedIndex && this.savedIndex >= this.node.firstIndex;
+  }
+
   tick(): void {
     if (this.ticksUntilRetry > 0) this.ticksUntilRetry--;
   }
