@@ -82,9 +82,10 @@ async function startEmbeddedServer(config: ServerConfig, options: StartOptions):
   const layout = dataLayout(config);
   await awaitUnlocked(layout, { waitMs: PREDECESSOR_MS });
   const hasRoom = await reclaimDiskSpace(layout, options.log);
+  const fittedOptions = { ...options, segmentBytes: reducedSegmentBytes(layout) };
   return await (config.isAlone
-    ? startWithReadOnlyFallback(config, options, { hasRoom })
-    : startServer(config, options));
+    ? startWithReadOnlyFallback(config, fittedOptions, { hasRoom })
+    : startServer(config, fittedOptions));
 }
 
 async function startWithReadOnlyFallback(

@@ -49,8 +49,13 @@ test(
   },
 );
 
-test("a volume that history has filled opens with all acknowledged writes, and recovers", options, () => {
-  const log = onSmallVolume(`
+// The sizes differ by half a log segment, so that the volumes fill up at different positions in a segment.
+for (const mib of [96, 104]) {
+  test(
+    `a volume of ${mib} MiB that history has filled opens with all acknowledged writes, and recovers`,
+    options,
+    () => {
+      const program = `
     const filling = await open({ dir, flags: { "auto-compaction-retention": "1h" } });
     // At this pace the store keeps up with the log. The unapplied entries must fit into the reclaimed space.
     const { at } = await untilError(async (round) => { await putAll(filling, "cart/"); await filling.put("round", "" + round); await delay(100) });
@@ -58,9 +63,11 @@ test("a volume that history has filled opens with all acknowledged writes, and r
     await using db = await open({ dir });
     assert.ok(Number((await db.getKey("round")).text) >= at - 1);
     await putAgain(db);
-    for (let megabytes = 0; megabytes < 64; megabytes++) await putAll(db, "cart/");`);
-  assert.match(log, /compacted the log to reclaim space/);
-});
+    for (let megabytes = 0; megabytes < 64; megabytes++) await putAll(db, "cart/");`;
+      assert.match(onSmallVolume(program, { mib }), /compacted the log to reclaim space/);
+    },
+  );
+}
 
 test("on a volume filled by another process, a member serves reads and backups until space is freed", options, () => {
   const log = onSmallVolume(`
