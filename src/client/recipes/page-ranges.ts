@@ -7,6 +7,7 @@
 //
 // Prefixes are hexadecimal strings, and can end in half a byte. A range then splits into at most 16 parts instead of
 // 256, which matters because the rest of the range is counted once for each part.
+import { commonPrefixLength } from "../../base/index.ts";
 import { type Bytes, type KeyRange, keyRange, toBytes } from "../kv/key-value.ts";
 
 /** A range is narrowed if it has more pages than this. */
@@ -68,12 +69,6 @@ export class PageRanges {
 function scopeOf(hexPrefix: string): Scope {
   const wholeBytes = hexPrefix.length % 2 === 0 ? hexPrefix : `${hexPrefix}f`;
   return { hexPrefix, rangeEnd: keyRange(Buffer.from(wholeBytes, "hex"), { prefix: true }).rangeEnd };
-}
-
-function commonPrefixLength(a: string, b: string): number {
-  let length = 0;
-  while (length < a.length && a[length] === b[length]) length++;
-  return length;
 }
 
 function toHex(bytes: Uint8Array): string {

@@ -13,18 +13,23 @@ export const NO_BYTES: Uint8Array = new Uint8Array(0);
 const CHARACTERS_PER_CALL = 4096;
 
 export function textOf(bytes: Uint8Array): KeyText {
-  if (bytes.length <= CHARACTERS_PER_CALL) return textOfFew(bytes);
+  return textOfPart(bytes, 0, bytes.length);
+}
+
+/** Converts `bytes[from..to)`. */
+export function textOfPart(bytes: Uint8Array, from: number, to: number): KeyText {
+  if (to - from <= CHARACTERS_PER_CALL) return textOfFew(bytes, from, to);
   let text = "";
-  for (let at = 0; at < bytes.length; at += CHARACTERS_PER_CALL) {
-    text += textOfFew(bytes.subarray(at, at + CHARACTERS_PER_CALL));
+  for (let at = from; at < to; at += CHARACTERS_PER_CALL) {
+    text += textOfFew(bytes, at, Math.min(to, at + CHARACTERS_PER_CALL));
   }
   return text;
 }
 
 /** Converts a short byte string. It copies the bytes first, because V8 passes a plain array as arguments faster. */
-function textOfFew(bytes: Uint8Array): KeyText {
-  const codes = new Array<number>(bytes.length);
-  for (let at = 0; at < bytes.length; at++) codes[at] = bytes[at] as number;
+function textOfFew(bytes: Uint8Array, from: number, to: number): KeyText {
+  const codes = new Array<number>(to - from);
+  for (let at = from; at < to; at++) codes[at - from] = bytes[at] as number;
   return Reflect.apply(String.fromCharCode, undefined, codes);
 }
 
@@ -42,4 +47,19 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
     if (difference !== 0) return difference;
   }
   return a.length - b.length;
+}
+
+/**
+ * Returns the position of the last of the ascending `keys` that is at most `key`, or 0 if there is none. It is faster
+ * than `countWhile`, because it needs no callback.
+ */
+export function positionAmong(keys: readonly KeyText[], key: KeyText): number {
+  let low = 1;
+  let high = keys.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((keys[middle] as KeyText) <= key) low = middle + 1;
+    else high = middle;
+  }
+  return low - 1;
 }

@@ -10,7 +10,7 @@
 //
 // B-tree libraries have no such summaries, and a second tree of only the live keys would take too much memory.
 import { assert, type Steps } from "../../base/index.ts";
-import type { KeyText } from "./bytes.ts";
+import { type KeyText, positionAmong } from "./bytes.ts";
 import type { KeyHistory } from "./key-history.ts";
 
 const CHILDREN_MAX = 32;
@@ -77,15 +77,7 @@ class TreeNode implements Summary {
 
   /** Returns the position of the last child whose lowest key is at most `key`, or 0 if there is no such child. */
   positionOf(key: KeyText): number {
-    const { keys } = this;
-    let low = 1;
-    let high = keys.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((keys[middle] as KeyText) <= key) low = middle + 1;
-      else high = middle;
-    }
-    return low - 1;
+    return positionAmong(this.keys, key);
   }
 
   /** Replaces `count` children, without changing the summary. */
