@@ -1,6 +1,6 @@
 // The interface to a member's storage engines. An engine is a named on-disk database that holds one store. A member
 // normally has one engine, and a second one while it receives a snapshot.
-import { isSystemError } from "../../base/index.ts";
+import { isSystemError, type Steps } from "../../base/index.ts";
 import type { Engine } from "../mvcc/index.ts";
 
 /**
@@ -14,6 +14,8 @@ export interface Engines {
   hasDatabase?(name: string): boolean;
   /** Deletes the unfinished copies of a closed engine, and the engine itself if it is a partly received snapshot. */
   removeUnfinished?(name: string): void;
+  /** Prepares the disk's cache for reading all rows of a closed engine. It does nothing if the engine does not exist. */
+  prefetching?(name: string): Steps<void>;
   /** Reports that an open engine is intact, so that older copies of its file can be deleted. */
   markVerified?(name: string): void;
   /**

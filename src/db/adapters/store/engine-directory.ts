@@ -1,12 +1,13 @@
 // Implements Engines on disk: one subdirectory per engine, and a version file that identifies the owning member.
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import path from "node:path";
-import { assert } from "../../../base/index.ts";
+import { assert, type Steps } from "../../../base/index.ts";
 import { freeSpace } from "../../../platform/files/index.ts";
 import { type Engines, isEngineName } from "../../replica/index.ts";
 import { CorruptionError, type Identity, StorageError } from "../../wal/index.ts";
 import { freeBytes, makeDirectory, syncNow } from "../directories.ts";
 import { LMDB } from "../lmdb/lmdb-format.ts";
+import { prefetching } from "../sqlite/prefetch.ts";
 import { SQLITE } from "../sqlite/sqlite-format.ts";
 import { KEPT_WAL_BYTES } from "../sqlite/wal-file.ts";
 import { withStorageError } from "../storage-errors.ts";
@@ -80,6 +81,15 @@ export class EngineDirectory implements Engines {
   hasDatabase(name: string): boolean {
     const directory = path.join(this.directory, name);
     return withStorageError(`list ${directory}`, () => newestGeneration(directory) !== undefined);
+  }
+
+  *prefetching(name: string): Steps<void> {
+    assert(!this.openEngines.has(name), "only a closed file is prefetched");
+    const directory = path.join(this.directory, name);
+    if (!existsSync(directory)) return;
+    const generation = withStorageError(`list ${directory}`, () => newestGeneration(directory));
+    // lmdb reads through a memory map, for which the kernel reads ahead by itself.
+    if (generation?.format === SQLITE) yield* prefetching(pathOf(directory, generation));
   }
 
   open(name: string): DiskEngine {

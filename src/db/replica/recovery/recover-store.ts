@@ -66,6 +66,7 @@ export function lastRecoveredIndex({ entries, snapshot }: Recovered): LogIndex {
  * intact stores would cause one member after another to be replaced.
  */
 export function* openingIntact(engines: Engines, name: string, capacityBytes: number | undefined): Steps<Store> {
+  if (engines.prefetching !== undefined) yield* engines.prefetching(name);
   const engine = engines.open(name);
   try {
     return yield* openingStore(engine, capacityBytes);
