@@ -1,6 +1,6 @@
 // Compares this checkout with an earlier release, in alternating rounds. Most rows use a single member, and more keys
 // than the record cache holds, so that the storage engine has the largest possible effect. full-store.ts compares the
-// restart times. Needs Linux.
+// restart times of new, cached stores. Needs Linux.
 //
 //   node bench/storage.ts [--release DIR] [--keys 200000] [--rounds 5] [--seconds 5] [--only WORD] [--json FILE]
 //
@@ -18,6 +18,7 @@ import type { MemberProcess } from "../test/support/cluster/member-process.ts";
 import { hasOnlySqlite } from "../test/support/cluster/store-engine.ts";
 import { ROOT } from "../test/support/repository.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
+import { ageStore, restartCold } from "./aged-store.ts";
 import { positiveNumber, wholeNumber } from "./command-line.ts";
 import { buildLibrary } from "./peer/client-rows.ts";
 import { fill, IN_FLIGHT } from "./peer/fill.ts";
@@ -26,10 +27,14 @@ import { compare, markdownOf, short } from "./peer/report.ts";
 import { encodeGet, encodeRange, keyOf, METHODS } from "./peer/requests.ts";
 import { measureInTurns, type Reading, type Row } from "./peer/row.ts";
 import { connectTo, type Loop } from "./peer/throughput.ts";
-import { anonymousBytes, residentBytes } from "./peer/usage.ts";
+import { anonymousBytes, residentBytes, writtenBytes } from "./peer/usage.ts";
 import { buildPreviousRelease, PREVIOUS_RELEASE } from "./previous-release.ts";
 
 const MIB = 1024 * 1024;
+/** The aged store has this share of --keys, because its values are larger. By default, it has about 100 MiB. */
+const AGED_SHARE = 1 / 25;
+/** The store commits each of these puts separately. */
+const OCCASIONAL_PUTS = { count: 3, intervalMs: 1500 };
 const OPEN_PROGRAM = `
   const beganMs = performance.now();
   const { open } = await import("keelson/embedded");
@@ -75,6 +80,8 @@ const ROWS: readonly Row<string>[] = [
   readRow({ name: "uncached get, 100 clients", clients: 100, prepare: unary(METHODS.range, scatteredGets) }),
   readRow(loopRow("range of 10,000 keys, 1 client")),
   readRow({ name: "uncached range of 50,000 keys", clients: 1, prepare: unary(METHODS.range, [encodeRange(50_000)]) }),
+  { name: "occasional put of 256 bytes", measure: measureOccasionalPuts },
+  { name: "aged store with values of 2 to 20 KB", measure: measureAgedStore },
 ];
 
 const chosen = ROWS.filter(({ name }) => name.includes(flags.only));
@@ -146,6 +153,34 @@ async function measureIdle(checkout: string): Promise<Reading[]> {
   await using cluster = await Cluster.start({ product: "keelson", checkout });
   await delay(1000 * seconds);
   return [["memory", residentBytes(pidOf(cluster.member(0))) / MIB, "MiB"]];
+}
+
+async function measureOccasionalPuts(checkout: string): Promise<Reading[]> {
+  await using cluster = await Cluster.start({ product: "keelson", checkout });
+  await using client = new Client({ endpoints: cluster.clientUrls });
+  const pid = pidOf(cluster.member(0));
+  const { count, intervalMs } = OCCASIONAL_PUTS;
+  await delay(intervalMs);
+  const bytesBefore = writtenBytes(pid);
+  for (let put = 0; put < count; put++) {
+    await client.put("key", new Uint8Array(256));
+    await delay(intervalMs);
+  }
+  return [["written per put", (writtenBytes(pid) - bytesBefore) / count / 1000, "KB"]];
+}
+
+async function measureAgedStore(checkout: string): Promise<Reading[]> {
+  await using cluster = await Cluster.start({ product: "keelson", checkout });
+  const member = cluster.member(0);
+  const bytesBefore = writtenBytes(pidOf(member));
+  const puts = await ageStore(cluster, Math.ceil(AGED_SHARE * keys));
+  const bytes = writtenBytes(pidOf(member)) - bytesBefore;
+  const restart = await restartCold(member);
+  return [
+    ["written per put, with compactions", bytes / puts / 1000, "KB"],
+    ["restart with a cold page cache", restart.seconds, "s"],
+    ["main thread during that restart", restart.waits, "waits"],
+  ];
 }
 
 /** Restarts the release's member with this checkout. The memory leaves out mapped files. */

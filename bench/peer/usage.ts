@@ -26,14 +26,32 @@ export function anonymousBytes(pid: number): number {
   return statusBytes(pid, "RssAnon");
 }
 
+/** The bytes that a process has passed to write calls so far, including those on sockets. */
+export function writtenBytes(pid: number): number {
+  return procField(pid, "io", "wchar");
+}
+
+/** The bytes that a process has read from disks so far, excluding cache hits. */
+export function diskReadBytes(pid: number): number {
+  return procField(pid, "io", "read_bytes");
+}
+
+/** How often the main thread of a process has waited so far, for example for a disk read. */
+export function mainThreadWaits(pid: number): number {
+  return procField(pid, "status", "voluntary_ctxt_switches");
+}
+
 /** The disk space of the files below a directory, in bytes. */
 export function bytesOnDisk(directory: string): number {
   return Number(execFileSync("du", ["-sk", directory], { encoding: "utf8" }).split("\t")[0]) * 1024;
 }
 
 function statusBytes(pid: number, field: string): number {
-  const kilobytes = new RegExp(`^${field}:\\s+(\\d+) kB`, "m").exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
-  return Number(kilobytes) * 1024;
+  return procField(pid, "status", field) * 1024;
+}
+
+function procField(pid: number, file: "io" | "status", field: string): number {
+  return Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(readFileSync(`/proc/${pid}/${file}`, "utf8"))?.[1]);
 }
 
 function readCpuTicks(pid: number): number {
