@@ -5,6 +5,7 @@ import path from "node:path";
 import { mock, test } from "node:test";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { Prng, runAllSteps, type Steps } from "../../../base/index.ts";
+import { revisionKey } from "../../mvcc/revision.ts";
 import { openingIntact } from "../../replica/index.ts";
 import { EngineDirectory } from "../store/engine-directory.ts";
 import { prefetching } from "./prefetch.ts";
@@ -16,7 +17,10 @@ const MIB = 1024 * 1024;
 /** Creates a file of 6 to 7 MiB with 800 rows of one page each, and then deletes some of the rows. */
 async function createFile(isDeleted = (_row: number) => false, directory = temporaryDirectory()) {
   const file = SQLITE.open(path.join(directory, "1.sqlite"), { onFailure: assert.fail });
-  const rows = Array.from({ length: 800 }, (_, at) => ({ table: "meta" as const, key: Uint8Array.of(at >> 8, at) }));
+  const rows = Array.from({ length: 800 }, (_, at) => ({
+    table: "key" as const,
+    key: revisionKey({ main: at + 2, sub: 0 }),
+  }));
   await file.write([rows.map((row) => ({ ...row, value: new Uint8Array(8000) }))]).flushed;
   await file.write([rows.filter((_, at) => isDeleted(at)).map((row) => ({ ...row, value: undefined }))]).flushed;
   await file.close();
@@ -57,18 +61,28 @@ test("opening a store that is not cached first reads its file sequentially", asy
 });
 
 test("prefetching skips a cached file, and stops at its memory limit or at a read error", async () => {
-  const file = await createFile();
+  const file = await createFile((row) => row % 2 === 0);
   assert.deepEqual(blocksRead(prefetching(file), { latencyMs: 0.003 }), []);
   assert.deepEqual(blocksRead(prefetching(file, 2 * MIB)), [0, 1]);
   assert.deepEqual(blocksRead(prefetching(file), { failsAtMib: 3 }), [0, 1, 2]);
 });
 
+test("prefetching skips a file whose rows are in order, but not one whose free pages were reused", async () => {
+  assert.deepEqual(blocksRead(prefetching(await createFile())), []);
+  const file = SQLITE.open(await createFile((row) => row % 2 === 0), { onFailure: assert.fail });
+  const keys = Array.from({ length: 410 }, (_, sub) => revisionKey({ main: 1000, sub }));
+  await file.write([keys.map((key) => ({ table: "key", key, value: new Uint8Array(8000) }))]).flushed;
+  assert.equal(file.sizes().bytesInUse, file.sizes().bytesOnDisk);
+  await file.close();
+  assert.equal(blocksRead(prefetching(file.path)).length, 7);
+});
+
 test("prefetching skips the blocks that consist of free pages", async () => {
-  const file = await createFile((row) => row >= 100 && row < 700);
+  const file = await createFile((row) => row % 2 === 0 || (row >= 100 && row < 700));
   assert.deepEqual(blocksRead(prefetching(file)), [0, 5, 6]);
 });
 
-test("prefetching finishes on a file with a corrupt free list, and on a truncated or missing file", async () => {
+test("prefetching finishes on a file with a corrupt free list and tree, and on a truncated or missing file", async () => {
   const file = await createFile((row) => row % 2 === 0);
   const bytes = fs.readFileSync(file);
   const trunk = bytes.readUInt32BE(32);
@@ -76,6 +90,8 @@ test("prefetching finishes on a file with a corrupt free list, and on a truncate
   const prng = new Prng("free list");
   trunkPage.set(trunkPage.map(() => prng.uint32()));
   trunkPage.writeUInt32BE(trunk); // a cycle
+  const rootPage = bytes.subarray(PAGE_BYTES, 2 * PAGE_BYTES);
+  rootPage.fill(0xff, 1).writeUInt32BE(2, 8); // its only valid child is itself
   fs.writeFileSync(file, bytes);
   assert.equal(blocksRead(prefetching(file)).length, 7);
   for (const length of [PAGE_BYTES + 1, 40, 0]) {
