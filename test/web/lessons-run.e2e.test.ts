@@ -144,8 +144,11 @@ test("reloading a lesson preserves the question, the answer and the user's chang
 
 test("lesson links from earlier versions still open, and unknown parameters are reported", async () => {
   for (const name of ["election", "split-vote", "log-repair", "figure-8", "stale-read", "fencing"]) {
-    const { progress, plan, unrecognized: misread } = await readLink(`#lesson=${name}`);
-    assert.deepEqual([progress?.lesson.name, progress?.question, plan, misread], [name, 0, progress?.lesson.plan, []]);
+    const { progress, plan, unrecognized } = await readLink(`#lesson=${name}`);
+    assert.deepEqual(
+      [progress?.lesson.name, progress?.question, plan, unrecognized],
+      [name, 0, progress?.lesson.plan, []],
+    );
   }
   assert.deepEqual((await readLink("#lesson=paxos")).unrecognized, ["lesson=paxos"]);
   assert.deepEqual((await readLink("#lesson=election&question=3&answer=0")).unrecognized, ["question=3", "answer=0"]);

@@ -12,7 +12,7 @@ const { Recording, plainText } = await import("../../src/lab/explain/index.ts");
 const { defaultSettings, SteppedRun } = await import("../../src/lab/simulator/index.ts");
 const { verdictAt } = await import("../../web/playground/linearizability.ts");
 const { demonstrations } = await import("../../web/playground/bugs/demonstrations.ts");
-const { findAnomalies: harmsOf } = await import("../../web/playground/bugs/harm.ts");
+const { findAnomalies } = await import("../../web/playground/bugs/harm.ts");
 const { momentAt } = await import("../../web/playground/stage/moment.ts");
 const { scenarioFor } = await import("../../web/playground/plan.ts");
 const { Readings } = await import("../../web/playground/stage/readings.ts");
@@ -164,7 +164,7 @@ for (const demonstration of demonstrations) {
     const result = run(demonstration, bug);
     const { recording } = result;
     const { event: end } = momentAt(recording, demonstration.withBug.at(-1)?.[0] ?? 0);
-    const harms = harmsOf(recording).filter(({ event }) => event <= end);
+    const harms = findAnomalies(recording).filter(({ event }) => event <= end);
     assert.deepEqual(
       harms.map(({ title, detail }) => `${plainText(title)}. ${plainText(detail)}`),
       proof?.harms,
@@ -180,7 +180,7 @@ for (const demonstration of demonstrations) {
   test(`${bug}: without the bug, the same run has no violations and is linearizable`, () => {
     const result = run(demonstration, undefined);
     const { recording } = result;
-    assert.deepEqual([recording.violations, harmsOf(recording)], [[], []]);
+    assert.deepEqual([recording.violations, findAnomalies(recording)], [[], []]);
     assert.equal(verdictAt(recording, recording.eventCount), "linearizable");
     assertSteps(result, "withoutBug");
   });

@@ -19,10 +19,10 @@ test("special characters round-trip through a playground link", async () => {
   for (const value of ["a,b@1:c&d=e#f%", "<img src=x onerror=alert(1)>", "ü→😀", "", "a+b>c"]) {
     const act = put(value);
     assert.deepEqual(parseAction(formatAction(act)), act);
-    const { plan, unrecognized: misread } = await readLink(
+    const { plan, unrecognized } = await readLink(
       await formatLink({ plan: { seed: "x&y", size: 7, acts: [act] }, at: 1 }, "0.1.0"),
     );
-    assert.deepEqual({ plan, misread }, { plan: { seed: "x&y", size: 7, acts: [act] }, misread: [] });
+    assert.deepEqual({ plan, misread: unrecognized }, { plan: { seed: "x&y", size: 7, acts: [act] }, misread: [] });
   }
 });
 
@@ -35,12 +35,10 @@ test("a playground link with many actions is compressed", async () => {
 });
 
 test("readLink reports unrecognized parts of a link, and keeps the rest", async () => {
-  const {
-    plan,
-    at,
-    unrecognized: misread,
-  } = await readLink("#seed=3&members=99&at=x&do=crash:a1@5,explode:a1@6,crash:../x@7&z=!!");
+  const { plan, at, unrecognized } = await readLink(
+    "#seed=3&members=99&at=x&do=crash:a1@5,explode:a1@6,crash:../x@7&z=!!",
+  );
   assert.deepEqual([plan.seed, plan.size, at], ["3", 5, 0]);
   assert.deepEqual(plan.acts, [{ verb: "crash", args: ["a1"], at: 5 }]);
-  assert.deepEqual(misread, ["z", "explode:a1@6", "crash:../x@7"]);
+  assert.deepEqual(unrecognized, ["z", "explode:a1@6", "crash:../x@7"]);
 });

@@ -146,7 +146,7 @@ export class GrpcServer {
    * detect the protocol.
    */
   protected serveConnection(socket: ClientSocket, firstBytes: Uint8Array): ServedConnection | undefined {
-    const connection = new Http2Connection(socket, this.http2, { isSilent: this.delaysHandshakes });
+    const connection = new Http2Connection(socket, this.http2, { isHandshakeDelayed: this.delaysHandshakes });
     this.connections.add(connection);
     socket.on("close", () => this.connections.delete(connection));
     connection.receive(firstBytes);

@@ -29,7 +29,7 @@ export class ClusterHistory {
   /** `committed` receives each command when it is first committed. */
   constructor({ clusterId, firstMembers }: StoredIdentity, committed: (command: MemberCommand) => void) {
     const ignore = (): void => undefined;
-    const { unrecordedRemovals: forgotten } = this;
+    const { unrecordedRemovals } = this;
     let version = 1;
     this.id = clusterId;
     this.#firstMembers = firstMembers.map(({ id }) => id);
@@ -41,7 +41,7 @@ export class ClusterHistory {
         committed(entry) {
           const command = entry.type === "command" ? decodeProposal(entry.command) : undefined;
           if (command?.type === "cluster-version") version = command.version;
-          if (command?.type === "member-remove" && version === 1) forgotten.add(command.id);
+          if (command?.type === "member-remove" && version === 1) unrecordedRemovals.add(command.id);
           if (command !== undefined) committed(command);
         },
         leaderChanged: ignore,

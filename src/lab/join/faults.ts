@@ -124,7 +124,7 @@ export class JoinFaults {
     )
       return;
     this.#triggeredFaultsLeft--;
-    const joiningHosts = machines.filter(({ isJoining: isNewcomer }) => isNewcomer);
+    const joiningHosts = machines.filter(({ isJoining }) => isJoining);
     const others = this.#random.chance(0.7)
       ? joiningHosts
       : machines.filter((other) => other === this.#stage.leaderOf());
@@ -212,8 +212,8 @@ export class JoinFaults {
 
   #loseDisk(machine: JoinMachine, downMs: number): void {
     const { counts } = this.#stage;
-    const { identity, provisionalId: drawnId } = machine.directory;
-    if (identity !== undefined || drawnId !== undefined) counts["disks wiped"]++;
+    const { identity, provisionalId } = machine.directory;
+    if (identity !== undefined || provisionalId !== undefined) counts["disks wiped"]++;
     const own = machine.member?.replicated.replica.members().find(({ id }) => id === identity?.memberId);
     if (identity?.completedSteps.has("a first vote") && own?.clientUrls.length === 0)
       counts["disks wiped after a vote, before publishing"]++;
@@ -265,7 +265,7 @@ export class JoinFaults {
   /** Simulates `keelson member add` for a host without an identity. */
   #addMember(): void {
     const empty = this.#stage.machines.filter(
-      ({ directory, operatorError: mistake }) => directory.identity === undefined && mistake === undefined,
+      ({ directory, operatorError }) => directory.identity === undefined && operatorError === undefined,
     );
     if (empty.length === 0) return;
     const [id, machine] = [randomMemberId(this.#random), this.#random.pick(empty)];

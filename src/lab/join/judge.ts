@@ -170,8 +170,8 @@ export class JoinJudge {
   }
 
   /** Checks that a directory that had a generated member ID still has either that ID or an identity file. */
-  requireId({ name, directory: { provisionalId: drawnId, identity } }: JoinMachine): void {
-    if (drawnId === undefined && identity === undefined)
+  requireId({ name, directory: { provisionalId, identity } }: JoinMachine): void {
+    if (provisionalId === undefined && identity === undefined)
       throwViolation("a directory keeps its id", `${name} deleted its generated ID before writing its identity file`);
   }
 

@@ -203,18 +203,21 @@ export class JoinMachine implements Peer {
   }
 
   #mistakenFlags(): Partial<VirtualConfig> {
-    const { operatorError: mistake, memberName, peerUrls } = this;
-    if (mistake === undefined) return {};
-    if (mistake.type === "force") return { forceNewCluster: true, forceDespiteLeader: mistake.despiteLeader };
-    const name = mistake.type === "other cluster" && mistake.differs === "name" ? "other" : memberName;
+    const { operatorError, memberName, peerUrls } = this;
+    if (operatorError === undefined) return {};
+    if (operatorError.type === "force")
+      return { forceNewCluster: true, forceDespiteLeader: operatorError.despiteLeader };
+    const name = operatorError.type === "other cluster" && operatorError.differs === "name" ? "other" : memberName;
     const alone = { name, initialCluster: [{ name, peerUrls }] };
-    if (mistake.type === "restore")
+    if (operatorError.type === "restore")
       return {
         ...alone,
         initialClusterState: "new",
         initialClusterToken: `restore ${this.#context.timeline.queue.now}`,
       };
-    return mistake.differs === "token" ? { ...alone, initialClusterToken: "other", isTokenExplicit: true } : alone;
+    return operatorError.differs === "token"
+      ? { ...alone, initialClusterToken: "other", isTokenExplicit: true }
+      : alone;
   }
 
   #onExit(why: ServerExit, random: Prng): void {

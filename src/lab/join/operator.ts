@@ -58,8 +58,7 @@ function* awaitUnready(stage: JoinStage): Generator<void, void> {
  */
 function finishMove({ machines, judge, timeline }: JoinStage): void {
   const moved = machines.find(
-    ({ listsOnlyItself: isOwnOnlySeed, directory }) =>
-      directory.identity?.replacementReason === "moved" && isOwnOnlySeed,
+    ({ listsOnlyItself, directory }) => directory.identity?.replacementReason === "moved" && listsOnlyItself,
   );
   if (moved === undefined) return;
   const isOutdated = ({ server }: JoinMachine): boolean =>
@@ -93,7 +92,7 @@ function disarmWithoutMajority(stage: JoinStage): void {
   const others = stage.machines
     .flatMap(({ directory }) => directory.identity ?? [])
     .filter(({ memberId }) => voters.includes(memberId) && memberId !== alarm.memberId);
-  const healthy = others.filter(({ replacementReason: doubt }) => doubt === undefined);
+  const healthy = others.filter(({ replacementReason }) => replacementReason === undefined);
   if (healthy.length === others.length || healthy.length > voters.length / 2 || !voters.includes(alarm.memberId))
     return;
   stage.judge.exclude("excluded: a CORRUPT alarm without a sound majority");

@@ -82,13 +82,13 @@ export class StartProbe {
 
   #onFileChanged(change: FileChange): void {
     const { directory } = this.#machine;
-    const { provisionalId: drawnId, identity } = directory;
+    const { provisionalId, identity } = directory;
     if (change === "sync") this.#machine.inspectDirectory();
     if (directory.isForeign) return this.#reportStep("a change of a file");
     this.#context.judge.requireTrueRemoval(this.#machine);
     this.#context.judge.requireNoFork(this.#machine);
-    if (drawnId !== undefined) this.#context.judge.requireId(this.#machine);
-    if (drawnId === undefined && directory.provisionalId !== undefined) {
+    if (provisionalId !== undefined) this.#context.judge.requireId(this.#machine);
+    if (provisionalId === undefined && directory.provisionalId !== undefined) {
       this.#reportStep("drawing an id");
     } else if (identity === directory.identity) {
       this.#reportStep("a change of a file");

@@ -121,13 +121,13 @@ export class JoinStage implements MachineContext, ProbeContext {
   }
 
   /** Returns whether the machine has corruption that it cannot repair. With `auto`, records an exclusion. */
-  #hasUnrepairableDamage({ directory, state, listsOnlyItself: isOwnOnlySeed }: JoinMachine): boolean {
+  #hasUnrepairableDamage({ directory, state, listsOnlyItself }: JoinMachine): boolean {
     const { lacksIdentity, isUnreadable, identity } = directory;
     if (!lacksIdentity && !isUnreadable && identity?.replacementReason !== "damaged") return false;
     if (state !== "auto") return true;
     if (lacksIdentity) this.judge.exclude("excluded: files without an identity");
-    else if (isOwnOnlySeed) this.judge.exclude("excluded: a damaged member that is its own only seed");
-    return lacksIdentity || isOwnOnlySeed;
+    else if (listsOnlyItself) this.judge.exclude("excluded: a damaged member that is its own only seed");
+    return lacksIdentity || listsOnlyItself;
   }
 
   /** Sends an operator's command to the leader, if there is one. Errors are ignored. */

@@ -46,16 +46,16 @@ export class Stranger {
    * Asks to join without the secret. Also sends a message under a member's id, without the secret or from another
    * cluster.
    */
-  impersonate({ clusterId, claimedId: claimed, target: called }: Impersonation, random: Prng): void {
+  impersonate({ clusterId, claimedId, target }: Impersonation, random: Prng): void {
     const access = this.#access(random.chance(0.5) ? WRONG_SECRET : undefined);
     const request = { name: STRANGER, peerUrls: [peerUrlOf(STRANGER)], replaces: undefined, isLearner: false };
     const credentials = random.pick([
       { ...access, clusterId },
       { ...this.#access(PEER_SECRET), clusterId: clusterId ^ 1n },
     ]);
-    const [from, to] = [nodeIdOf(claimed), nodeIdOf(called.id)];
+    const [from, to] = [nodeIdOf(claimedId), nodeIdOf(target.id)];
     this.incarnation.nextTurn(async () => {
-      void requestJoin(called, request, access);
+      void requestJoin(target, request, access);
       const ignore = (): undefined => undefined;
       const transport = await TcpTransport.listen({
         ...credentials,
@@ -64,7 +64,7 @@ export class Stranger {
         onMessage: ignore,
         log: ignore,
       });
-      transport.setPeers(new Map([[to, called.peerUrls]]));
+      transport.setPeers(new Map([[to, target.peerUrls]]));
       transport.send([{ type: "TimeoutNow", from, to, term: 0 }]);
       this.incarnation.after(this.#peers.lookupMsMax + HANDSHAKE_MS, () => transport.close());
     });

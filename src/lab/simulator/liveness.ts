@@ -93,7 +93,7 @@ export function checkLiveness(world: World, outsiders: Outsiders | undefined): R
 }
 
 function healedMachines(world: World): readonly SimulatedMachine[] {
-  return world.machines.filter(({ staysFaulty: excluded, retired }) => !excluded && !retired);
+  return world.machines.filter(({ staysFaulty, retired }) => !staysFaulty && !retired);
 }
 
 function longestLogOf(core: readonly SimulatedMachine[]): number {
@@ -132,8 +132,10 @@ function entryAllowance({ settings }: World): number {
 function hasElectableNode(core: readonly SimulatedMachine[]): boolean {
   const nodes = core.flatMap(({ id, running }) => (running === undefined ? [] : [{ id, ...running }]));
   return nodes.some(({ id, node: { membership }, readyLog: own }) => {
-    const voting = nodes.filter(({ readyLog: handed }) => {
-      return handed.lastTerm < own.lastTerm || (handed.lastTerm === own.lastTerm && handed.lastIndex <= own.lastIndex);
+    const voting = nodes.filter(({ readyLog }) => {
+      return (
+        readyLog.lastTerm < own.lastTerm || (readyLog.lastTerm === own.lastTerm && readyLog.lastIndex <= own.lastIndex)
+      );
     });
     return membership.voters.includes(id) && isQuorumOf(membership, new Set(voting.map((voter) => voter.id)));
   });

@@ -396,13 +396,13 @@ export function keepsQuorumWithout(world: World, gone: readonly string[]): boole
   });
 }
 
-function isChanged({ node, lastState: seen }: ObservedNode): boolean {
+function isChanged({ node, lastState }: ObservedNode): boolean {
   return (
-    node.role !== seen.role ||
-    node.term !== seen.term ||
-    node.votedFor !== seen.votedFor ||
-    node.commitIndex !== seen.commitIndex ||
-    node.membership !== seen.membership
+    node.role !== lastState.role ||
+    node.term !== lastState.term ||
+    node.votedFor !== lastState.votedFor ||
+    node.commitIndex !== lastState.commitIndex ||
+    node.membership !== lastState.membership
   );
 }
 

@@ -42,14 +42,14 @@ export class ScenarioTranscript {
   /** The transcript as lines. */
   lines(): readonly string[] {
     const from = this.#rows.length - LAST_ROWS;
-    const shown = this.#rows.filter(({ isSignificant: matters }, index) => matters || index >= from);
+    const shown = this.#rows.filter(({ isSignificant }, index) => isSignificant || index >= from);
     const omittedCount = this.#rows.length - shown.length;
     return [
       ...this.#untimed.map((text) => `             ${text}`),
       ...(omittedCount > 0
         ? [`             (${omittedCount} earlier changes of state are left out; --trace has everything)`]
         : []),
-      ...shown.map(({ at, actor: who, text }) => `${(at / 1000).toFixed(3).padStart(9)} s  ${who.padEnd(6)} ${text}`),
+      ...shown.map(({ at, actor, text }) => `${(at / 1000).toFixed(3).padStart(9)} s  ${actor.padEnd(6)} ${text}`),
     ];
   }
 

@@ -64,9 +64,9 @@ export class Http2Connection {
   private hasUnhandledFrames = false;
   private isHandshakeDelayed: boolean;
 
-  /** With `isSilent`, nothing is sent, not even SETTINGS, before the first request or `completeHandshake`. */
-  constructor(socket: ClientSocket, options: Http2Options, { isSilent = false } = {}) {
-    this.isHandshakeDelayed = isSilent;
+  /** With `isHandshakeDelayed`, nothing is sent, not even SETTINGS, before the first request or `completeHandshake`. */
+  constructor(socket: ClientSocket, options: Http2Options, { isHandshakeDelayed = false } = {}) {
+    this.isHandshakeDelayed = isHandshakeDelayed;
     this.socket = socket;
     this.callConnection = {
       host: options.host,

@@ -246,9 +246,9 @@ export class TransportJudge {
     this.#timeline.queue.after(CHECK_EVERY_MS, () => this.#checkPeriodically());
     const running = [...this.#running.values()];
     const pairs = running.flatMap((one) => running.filter((other) => other !== one).map((other) => ({ one, other })));
-    const { halfOpenLanes: staleLanes } = this.#peers;
+    const { halfOpenLanes } = this.#peers;
     for (const { one, other } of pairs) {
-      const isStale = staleLanes.some(
+      const isStale = halfOpenLanes.some(
         (lane) => lane.incarnation === one.incarnation && lane.remoteAddress === other.incarnation.name,
       );
       const urls = this.#listedUrls(one, other);

@@ -232,11 +232,11 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
   "a caller finds the state that it made": [
     [
       /a list is \[ 1 \] .* should be \[ 2 \]/,
-      ({ expectations: predictions }) => predictions.push({ subject: "a list", actual: [1], expected: [2], at: 0 }),
+      ({ expectations }) => expectations.push({ subject: "a list", actual: [1], expected: [2], at: 0 }),
     ],
   ],
   "every error has a cause": [
-    [/Put failed/, ({ unexplainedErrors: strayErrors }) => strayErrors.push({ text: "Put failed", at: 0 })],
+    [/Put failed/, ({ unexplainedErrors }) => unexplainedErrors.push({ text: "Put failed", at: 0 })],
   ],
   "calls are linearizable": [
     [

@@ -127,7 +127,7 @@ export class CallChaos {
   #targetAt(node: string | undefined): Target | undefined {
     const { members } = this.#run;
     const replica = members.find(({ id }) => id === node)?.running?.replica;
-    const spares = members.filter(({ wasAdded: isInvited, retired }) => !isInvited && !retired).map(({ id }) => id);
+    const spares = members.filter(({ wasAdded, retired }) => !wasAdded && !retired).map(({ id }) => id);
     return node === undefined || replica === undefined ? undefined : { node, replica, spares, prng: this.#prng };
   }
 }

@@ -139,7 +139,7 @@ export class DatabaseChaos {
   }
 
   #addedMembers(): readonly SimulatedMember[] {
-    return this.#targets.members.filter(({ wasAdded: isInvited }) => isInvited);
+    return this.#targets.members.filter(({ wasAdded }) => wasAdded);
   }
 
   #anyRunning(): MemberIncarnation | undefined {

@@ -189,12 +189,12 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
    * Delivers a peer message. Each sender process has its own connection, and once a newer connection is accepted,
    * messages from the sender's earlier processes are dropped.
    */
-  receive(message: PeerMessage, { from, startCount: life }: MessageOrigin<SimulatedMember>): void {
-    this.turn(({ replica, peerIncarnations: heardFrom }) => {
-      const known = heardFrom.get(from.number) ?? 0;
-      if (life < known) return;
-      if (life > known) replica.peerConnected(from.memberId, Math.min(from.version, this.version), this.clock);
-      heardFrom.set(from.number, life);
+  receive(message: PeerMessage, { from, startCount }: MessageOrigin<SimulatedMember>): void {
+    this.turn(({ replica, peerIncarnations }) => {
+      const known = peerIncarnations.get(from.number) ?? 0;
+      if (startCount < known) return;
+      if (startCount > known) replica.peerConnected(from.memberId, Math.min(from.version, this.version), this.clock);
+      peerIncarnations.set(from.number, startCount);
       const fault = replica.receive(message, this.clock);
       if (fault !== undefined) throw new AssertionError(`a peer sent an invalid message: ${fault}`);
       this.#observer?.received(this, message);

@@ -52,7 +52,7 @@ export function quiesce(world: QuiescingWorld, members: readonly SimulatedMember
 export function requireAnswers({ leader }: QuiescingWorld, members: readonly SimulatedMember[]): void {
   const voters = leader?.running?.node.membership.voters ?? [];
   const stuck = members.find(
-    ({ id, staysFaulty: excluded, hasStuckRequest: owesAnswer }) => owesAnswer && !excluded && voters.includes(id),
+    ({ id, staysFaulty, hasStuckRequest }) => hasStuckRequest && !staysFaulty && voters.includes(id),
   );
   if (stuck !== undefined)
     throwViolation(
@@ -71,10 +71,10 @@ function cleanUpMembership(world: QuiescingWorld, members: readonly SimulatedMem
     if (node.commitIndex !== node.lastIndex) return;
     const { membership } = node;
     for (const member of members) {
-      const { id, wasAdded: isInvited, retired, memberId } = member;
+      const { id, wasAdded, retired, memberId } = member;
       const belongs = membership.voters.includes(id) || membership.learners.includes(id);
       if (belongs && retired) replica.propose({ type: "member-remove", id: memberId, by: "cluster" }, leader.clock);
-      else if (isInvited && !belongs && !retired) member.retire();
+      else if (wasAdded && !belongs && !retired) member.retire();
     }
   });
 }
@@ -92,7 +92,7 @@ function isQuiescent({ leader }: QuiescingWorld, members: readonly SimulatedMemb
   const committed = leader?.running?.node.commitIndex;
   if (committed === undefined || leader?.running?.node.lastIndex !== committed) return false;
   if (lacksBootstrapEntry(members)) return false;
-  const currentMembers = members.filter(({ wasAdded: isInvited, retired }) => isInvited && !retired);
+  const currentMembers = members.filter(({ wasAdded, retired }) => wasAdded && !retired);
   return (
     currentMembers.every(({ running: process }) => process?.replica.appliedIndex === committed) &&
     runningProcesses(members).every(

@@ -86,10 +86,10 @@ export class Automaton {
    */
   step(state: LocalState, { input, at, dies = false }: TimedInput & { readonly dies?: boolean }): Transition {
     const { id } = state;
-    const { start: birth, inputs } = state.path;
+    const { start, inputs } = state.path;
     if (input.type === "restart") return { next: this.#stateAfterRestart(id, state.disk, at), sent: [] };
-    const node = this.#nodeFrom(id, birth.disk, birth.at);
-    let { disk } = birth;
+    const node = this.#nodeFrom(id, start.disk, start.at);
+    let { disk } = start;
     for (const past of inputs) disk = applyInput(node, past, disk).disk;
     handle(node, { input, at });
     if (dies) {
@@ -101,7 +101,7 @@ export class Automaton {
       next: this.#internState(node, {
         id,
         disk: done.disk,
-        path: { start: birth, inputs: [...inputs, { input, at }] },
+        path: { start, inputs: [...inputs, { input, at }] },
       }),
       sent: done.sent,
     };
@@ -131,8 +131,8 @@ export class Automaton {
   }
 }
 
-function lastInputTime({ start: birth, inputs }: Path): number {
-  return inputs.at(-1)?.at ?? birth.at;
+function lastInputTime({ start, inputs }: Path): number {
+  return inputs.at(-1)?.at ?? start.at;
 }
 
 function applyInput(

@@ -129,16 +129,16 @@ class Search {
   }
 
   *#eventsAfter(state: State): Generator<Event> {
-    const { budget: left, messages, at } = state;
+    const { budget, messages, at } = state;
     for (const [nodeIndex, replica] of state.replicas.entries()) {
       const inputs: AutomatonInput[] = [];
       for (const { bit, input } of this.#transitionsOf(replica, state).moves)
         if ((bit & messages) !== 0n) inputs.push(input);
       // The replicas are symmetric until the first timeout.
-      if (left.timeouts > 0 && (at > 0 || nodeIndex === 0)) inputs.push(TIMEOUT);
-      if (left.proposals > 0 && replica.isLeader) inputs.push(PROPOSAL);
+      if (budget.timeouts > 0 && (at > 0 || nodeIndex === 0)) inputs.push(TIMEOUT);
+      if (budget.proposals > 0 && replica.isLeader) inputs.push(PROPOSAL);
       for (const input of inputs) yield { nodeIndex, input, dies: false };
-      if (left.crashes === 0) continue;
+      if (budget.crashes === 0) continue;
       yield { nodeIndex, input: RESTART, dies: false };
       for (const input of inputs) yield { nodeIndex, input, dies: true };
     }
@@ -146,15 +146,15 @@ class Search {
 
   #successor(state: State, event: Event): State {
     this.#steps++;
-    const { nodeIndex: place, input, dies } = event;
-    const replica = state.replicas[place];
+    const { nodeIndex, input, dies } = event;
+    const replica = state.replicas[nodeIndex];
     assert(replica !== undefined, "the event's replica exists");
     const at = input === TIMEOUT ? state.at + TIMEOUT_MS : state.at;
     const transitions = this.#transitionsOf(replica, { messages: 0n, at });
     const steps = dies ? transitions.crashes : transitions.steps;
     const step = steps.get(input) ?? this.#automaton.step(replica, { input, at, dies });
     steps.set(input, step);
-    const replicas = state.replicas.with(place, step.next);
+    const replicas = state.replicas.with(nodeIndex, step.next);
     const messages = this.#withAnswers({ replicas, at, messages: state.messages | this.#messageSets.setOf(step.sent) });
     const committed = requireRules({ replicas, messages, committed: state.committed }, step.next, this.#messageSets);
     return {
@@ -219,9 +219,9 @@ function remainingBudget({ timeouts, proposals, crashes }: SearchBounds, { input
 }
 
 /** Returns a key for the state without its messages. The number of remaining timeouts follows from the time. */
-function keyWithoutMessages({ replicas, budget: left, committed, at }: State): string {
+function keyWithoutMessages({ replicas, budget, committed, at }: State): string {
   const numbers = replicas.map(({ number }) => number);
-  return `${numbers.join()} ${at} ${left.proposals} ${left.crashes} ${committed.map(({ entry, term }) => `${entry} ${term}`).join()}`;
+  return `${numbers.join()} ${at} ${budget.proposals} ${budget.crashes} ${committed.map(({ entry, term }) => `${entry} ${term}`).join()}`;
 }
 
 function pathTo(state: State): readonly string[] {
@@ -231,9 +231,9 @@ function pathTo(state: State): readonly string[] {
   return path;
 }
 
-function describeEvent({ nodeIndex: place, input, dies }: Event): string {
+function describeEvent({ nodeIndex, input, dies }: Event): string {
   const end = dies ? ", and crashes before persisting the result" : "";
-  const id = NODES[place];
+  const id = NODES[nodeIndex];
   switch (input.type) {
     case "timeout":
       return `${id} times out${end}`;

@@ -92,13 +92,13 @@ export function checkWriteCommitted({ committed }: GroundTruth, { committedAt }:
 
 /** L5, §8: a read sees everything that was committed before its call. */
 export function checkReadIsFresh(
-  { minReadIndex: floor }: OperationFacts,
+  { minReadIndex }: OperationFacts,
   { id, what, index }: { id: string; what: string; index: LogIndex },
 ): void {
-  if (index < floor) {
+  if (index < minReadIndex) {
     violated(
       "L5 fresh reads",
-      `${id} answered ${what} from its state at ${index}; ${floor} was committed before the read began`,
+      `${id} answered ${what} from its state at ${index}; ${minReadIndex} was committed before the read began`,
     );
   }
 }

@@ -14,12 +14,12 @@ export function checkElectionSafety(truth: GroundTruth, { id }: WatchedReplica, 
 
 /** R1, M4, §5.2, §6: a leader has the votes of a quorum of its configuration; votes of other nodes don't count. */
 export function checkElectedByQuorum(
-  { votes, replicaNumbers: numbers }: GroundTruth,
+  { votes, replicaNumbers }: GroundTruth,
   { id }: WatchedReplica,
   { node: { term, membership } }: ObservedNode,
 ): void {
   const voters = new Set([id]);
-  for (const [voter, number] of numbers) if (votes.get(packKey(term, number)) === id) voters.add(voter);
+  for (const [voter, number] of replicaNumbers) if (votes.get(packKey(term, number)) === id) voters.add(voter);
   if (!isQuorumOf(membership, voters)) {
     violated(
       "R1 elected by a quorum",
@@ -46,11 +46,12 @@ function candidateVotedFor(message: Message): string | undefined {
 }
 
 /** R3, Figure 2: currentTerm never decreases. */
-export function checkTermMonotonic({ id }: WatchedReplica, { node, lastState: seen }: ObservedNode): void {
-  if (node.term < seen.term) violated("R3 terms grow", `${id} went from term ${seen.term} back to ${node.term}`);
-  if (node.term === seen.term && seen.votedFor !== undefined && node.votedFor !== seen.votedFor) {
+export function checkTermMonotonic({ id }: WatchedReplica, { node, lastState }: ObservedNode): void {
+  if (node.term < lastState.term)
+    violated("R3 terms grow", `${id} went from term ${lastState.term} back to ${node.term}`);
+  if (node.term === lastState.term && lastState.votedFor !== undefined && node.votedFor !== lastState.votedFor) {
     const now = node.votedFor ?? "nobody";
-    violated("R2 one vote a term", `${id} changed its vote in term ${node.term} from ${seen.votedFor} to ${now}`);
+    violated("R2 one vote a term", `${id} changed its vote in term ${node.term} from ${lastState.votedFor} to ${now}`);
   }
 }
 
@@ -123,12 +124,12 @@ export function checkVoteIdempotent(
   { running, message, request }: { running: ObservedNode; message: Message; request: Message | undefined },
 ): void {
   if (message.type !== "RequestVoteResponse" || message.voteGranted || request?.type !== "RequestVote") return;
-  const { node, readyLog: handed } = running;
+  const { node, readyLog } = running;
   const { term, from, lastLogIndex: index, lastLogTerm } = request;
   const isRepeatedRequest = request.to === id && term === node.term && message.to === from && node.votedFor === from;
   // The vote no longer matters if a leader has been elected, or has extended the log, in the meantime.
-  if (!isRepeatedRequest || node.leader !== undefined || handed.lastTerm > lastLogTerm) return;
-  if (handed.lastTerm === lastLogTerm && handed.lastIndex > index) return;
+  if (!isRepeatedRequest || node.leader !== undefined || readyLog.lastTerm > lastLogTerm) return;
+  if (readyLog.lastTerm === lastLogTerm && readyLog.lastIndex > index) return;
   violated("R2 a vote is repeated", `${id} rejected ${from}'s repeated request after voting for it in term ${term}`);
 }
 
@@ -154,23 +155,23 @@ export function recordCandidateLog(truth: GroundTruth, { number }: WatchedReplic
 
 /** R18: a message from an older term may cause a response, but no state change. */
 export function checkStaleMessageIgnored(
-  { matchIndexes: matches, replicaNumbers: numbers }: GroundTruth,
+  { matchIndexes, replicaNumbers }: GroundTruth,
   { id }: WatchedReplica,
-  { running: { node, lastState: seen }, message }: { running: ObservedNode; message: Message },
+  { running: { node, lastState }, message }: { running: ObservedNode; message: Message },
 ): void {
-  if (message.term >= seen.term) return;
+  if (message.term >= lastState.term) return;
   const match = node.matchIndexOf(message.from) ?? 0;
   const same =
-    node.term === seen.term &&
-    node.role === seen.role &&
-    node.votedFor === seen.votedFor &&
-    node.lastIndex === seen.lastIndex &&
-    node.commitIndex === seen.commitIndex &&
-    node.electionElapsedTicks === seen.electionElapsedTicks &&
-    (match === 0 || match === matches.get(packKey(node.term, numbers.get(message.from) ?? -1)));
+    node.term === lastState.term &&
+    node.role === lastState.role &&
+    node.votedFor === lastState.votedFor &&
+    node.lastIndex === lastState.lastIndex &&
+    node.commitIndex === lastState.commitIndex &&
+    node.electionElapsedTicks === lastState.electionElapsedTicks &&
+    (match === 0 || match === matchIndexes.get(packKey(node.term, replicaNumbers.get(message.from) ?? -1)));
   if (!same) {
     const what = `${message.type} of term ${message.term} from ${message.from}`;
-    violated("R18 stale messages change nothing", `${what} changed ${id}, which is in term ${seen.term}`);
+    violated("R18 stale messages change nothing", `${what} changed ${id}, which is in term ${lastState.term}`);
   }
 }
 

@@ -14,10 +14,10 @@ import type { LogImage } from "./log-image.ts";
 import type { ObservedNode, WatchedReplica } from "./watched-replica.ts";
 
 /** R8: the commit index only grows, within the log. */
-export function checkCommitIndex({ id }: WatchedReplica, { node, lastState: seen }: ObservedNode): void {
+export function checkCommitIndex({ id }: WatchedReplica, { node, lastState }: ObservedNode): void {
   const { commitIndex, lastIndex } = node;
-  if (commitIndex < seen.commitIndex) {
-    violated("R8 commit index grows", `${id} went from commit index ${seen.commitIndex} back to ${commitIndex}`);
+  if (commitIndex < lastState.commitIndex) {
+    violated("R8 commit index grows", `${id} went from commit index ${lastState.commitIndex} back to ${commitIndex}`);
   }
   if (commitIndex > lastIndex) {
     violated("R8 commit within the log", `${id} has commit index ${commitIndex} and a log that ends at ${lastIndex}`);
@@ -27,12 +27,12 @@ export function checkCommitIndex({ id }: WatchedReplica, { node, lastState: seen
 /** R4, §5.3: a leader never overwrites or deletes entries of its log. */
 export function checkLeaderAppendOnly(
   { id }: WatchedReplica,
-  { node, readyLog: handed, leaderTerm: ledTerm }: ObservedNode,
+  { node, readyLog, leaderTerm }: ObservedNode,
   { entries }: Ready,
 ): void {
   const first = entries[0];
-  if (first === undefined || ledTerm !== node.term || node.role !== "leader") return;
-  if (first.index <= handed.lastIndex) {
+  if (first === undefined || leaderTerm !== node.term || node.role !== "leader") return;
+  if (first.index <= readyLog.lastIndex) {
     violated("R4 leader append-only", `${id}, leader of term ${node.term}, replaced its entry ${first.index}`);
   }
 }
@@ -43,16 +43,16 @@ export function checkLeaderAppendOnly(
  */
 export function checkTruncation(
   { id, durable }: WatchedReplica,
-  { readyLog: handed }: ObservedNode,
+  { readyLog }: ObservedNode,
   { ready, inputs }: { ready: Ready; inputs: number },
 ): void {
   const first = ready.entries[0];
-  if (first === undefined || ready.snapshot !== undefined || first.index > handed.lastIndex) return;
+  if (first === undefined || ready.snapshot !== undefined || first.index > readyLog.lastIndex) return;
   if (first.index <= (durable.hardState?.commitIndex ?? 0)) {
     violated("R14 committed entries stay", `${id} replaced its entry ${first.index}, which it knew to be committed`);
   }
   // If a Ready covers several inputs, the entry may have been truncated and then appended again.
-  if (handed.termAt(first.index) === first.term && inputs === 1) {
+  if (readyLog.termAt(first.index) === first.term && inputs === 1) {
     violated(
       "R14 only conflicts are removed",
       `${id} replaced its entry ${first.index}@${first.term} without a conflict`,
@@ -64,11 +64,11 @@ export function checkTruncation(
 export function checkLogMatching(
   truth: GroundTruth,
   { id }: WatchedReplica,
-  { readyLog: handed }: ObservedNode,
+  { readyLog }: ObservedNode,
   { entries }: Ready,
 ): void {
   for (const { index, term } of entries) {
-    const hash = handed.hashAt(index) ?? Number.NaN;
+    const hash = readyLog.hashAt(index) ?? Number.NaN;
     const key = packKey(term, index);
     const known = truth.prefixHashes.get(key);
     if (known === undefined) truth.prefixHashes.set(key, hash);
@@ -85,13 +85,13 @@ export function checkLogMatching(
 export function checkLeaderCompleteness(
   { committed }: GroundTruth,
   { id }: WatchedReplica,
-  { node, readyLog: handed }: ObservedNode,
+  { node, readyLog }: ObservedNode,
 ): void {
   let index = committed.length;
   while (index > 0 && (committed[index - 1]?.committedIn ?? 0) >= node.term) index--;
   const newest = committed[index - 1];
-  if (newest === undefined || index <= handed.baseIndex) return;
-  if (handed.hashAt(index) !== newest.hash) {
+  if (newest === undefined || index <= readyLog.baseIndex) return;
+  if (readyLog.hashAt(index) !== newest.hash) {
     violated(
       "R6 leader completeness",
       `${id} leads term ${node.term} without the committed entry ${index}@${newest.term}`,
@@ -119,8 +119,8 @@ export function checkLaterLeadersHaveEntry(
 }
 
 /** R9, §5.4.2: a leader commits by counting replicas only if the entry is from its own term. */
-export function checkOwnTermCommit({ id }: WatchedReplica, { node, readyLog: handed }: ObservedNode): void {
-  const term = handed.termAt(node.commitIndex);
+export function checkOwnTermCommit({ id }: WatchedReplica, { node, readyLog }: ObservedNode): void {
+  const term = readyLog.termAt(node.commitIndex);
   // An entry without a known term was appended since the last Ready, and so is from the current term.
   if (term !== undefined && term !== node.term) {
     violated(
@@ -155,56 +155,56 @@ export function checkCommitDurable(
 
 /** R13, Figure 2: matchIndex never decreases within a term, except for a learner that has lost its log. */
 export function checkMatchIndexMonotonic(
-  { matchIndexes: matches }: GroundTruth,
+  { matchIndexes }: GroundTruth,
   { id }: WatchedReplica,
   { node, follower }: { node: ObservedNode["node"]; follower: WatchedReplica | undefined },
 ): void {
   const match = follower && node.matchIndexOf(follower.id);
   if (follower === undefined || match === undefined) return;
   const key = packKey(node.term, follower.number);
-  const before = matches.get(key) ?? 0;
+  const before = matchIndexes.get(key) ?? 0;
   if (match < before) {
     violated(
       "R13 matchIndex grows",
       `${id} lowered the matchIndex of ${follower.id} from ${before} to ${match} in term ${node.term}`,
     );
   }
-  matches.set(key, match);
+  matchIndexes.set(key, match);
 }
 
 /** A follower that is added again starts without a matchIndex. */
 export function resetNewMatchIndexes(
-  { matchIndexes: matches }: GroundTruth,
-  { node, lastState: seen }: ObservedNode,
+  { matchIndexes }: GroundTruth,
+  { node, lastState }: ObservedNode,
   replicas: readonly WatchedReplica[],
 ): void {
-  const before = members(seen.membership);
-  for (const { id, number } of replicas) if (!before.includes(id)) matches.delete(packKey(node.term, number));
+  const before = members(lastState.membership);
+  for (const { id, number } of replicas) if (!before.includes(id)) matchIndexes.delete(packKey(node.term, number));
 }
 
 /** A learner may restart with an empty disk, so its matchIndex is reset. */
 export function resetLearnerMatchIndex(
-  { matchIndexes: matches, replicaNumbers: numbers }: GroundTruth,
+  { matchIndexes, replicaNumbers }: GroundTruth,
   { node }: ObservedNode,
   id: string,
 ): void {
-  const number = numbers.get(id);
-  if (number !== undefined && !isVoter(node.membership, id)) matches.delete(packKey(node.term, number));
+  const number = replicaNumbers.get(id);
+  if (number !== undefined && !isVoter(node.membership, id)) matchIndexes.delete(packKey(node.term, number));
 }
 
 /** R13, Figure 2: a follower durably holds the leader's entries up to its matchIndex. */
 export function checkMatchIndexDurable(
   { id }: WatchedReplica,
-  { node, readyLog: handed }: ObservedNode,
+  { node, readyLog }: ObservedNode,
   follower: WatchedReplica | undefined,
 ): void {
   if (follower === undefined) return;
   const match = node.matchIndexOf(follower.id);
   if (match === undefined) return;
   const { hardState, log } = follower.durable;
-  if (hardState?.currentTerm !== node.term || match <= log.baseIndex || match <= handed.baseIndex) return;
-  if (match > handed.lastIndex) return;
-  if (log.hashAt(match) !== handed.hashAt(match)) {
+  if (hardState?.currentTerm !== node.term || match <= log.baseIndex || match <= readyLog.baseIndex) return;
+  if (match > readyLog.lastIndex) return;
+  if (log.hashAt(match) !== readyLog.hashAt(match)) {
     violated(
       "R13 matchIndex is durable",
       `${id} believes that ${follower.id} holds its entry ${match}, which it does not`,
@@ -213,12 +213,8 @@ export function checkMatchIndexDurable(
 }
 
 /** R15, §5.3: a follower commits only as far as the message has verified its log. */
-export function checkFollowerCommit(
-  { id }: WatchedReplica,
-  { node, lastState: seen }: ObservedNode,
-  message: Message,
-): void {
-  if (message.type !== "AppendEntries" || node.commitIndex <= seen.commitIndex) return;
+export function checkFollowerCommit({ id }: WatchedReplica, { node, lastState }: ObservedNode, message: Message): void {
+  if (message.type !== "AppendEntries" || node.commitIndex <= lastState.commitIndex) return;
   const verified = message.prevLogIndex + message.entries.length;
   if (node.commitIndex > verified) {
     violated(
@@ -251,11 +247,14 @@ export function recordFirstCommit(
 /** R5, R7: a replica's committed prefix equals the committed log. One hash covers the whole prefix. */
 export function checkCommittedPrefix(truth: GroundTruth, { id, running }: WatchedReplica): void {
   if (running === undefined) return;
-  const { readyLog: handed, readyCommitIndex: handedCommit } = running;
-  if (handedCommit >= handed.baseIndex && handed.hashAt(handedCommit) !== committedHash(truth, handedCommit)) {
+  const { readyLog, readyCommitIndex } = running;
+  if (
+    readyCommitIndex >= readyLog.baseIndex &&
+    readyLog.hashAt(readyCommitIndex) !== committedHash(truth, readyCommitIndex)
+  ) {
     violated(
       "R7 state machine safety",
-      `${id}'s log differs from the committed log at or before entry ${handedCommit}`,
+      `${id}'s log differs from the committed log at or before entry ${readyCommitIndex}`,
     );
   }
 }

@@ -14,9 +14,9 @@ export function checkQuorumsOverlap(truth: GroundTruth, replicas: readonly Watch
   for (const { running } of replicas) {
     // A node that joined later knows no voters until its log names some, so it can't campaign.
     if (running === undefined || running.node.membership.voters.length === 0) continue;
-    const { readyLog: handed, node } = running;
+    const { readyLog, node } = running;
     const complete =
-      handed.lastIndex >= last && (last <= handed.baseIndex || matchesCommittedLog(truth, running, last));
+      readyLog.lastIndex >= last && (last <= readyLog.baseIndex || matchesCommittedLog(truth, running, last));
     if (complete && !inUse.includes(node.membership)) inUse.push(node.membership);
   }
   for (const [at, one] of inUse.entries()) {
@@ -31,8 +31,8 @@ export function checkQuorumsOverlap(truth: GroundTruth, replicas: readonly Watch
   }
 }
 
-function matchesCommittedLog({ committed }: GroundTruth, { readyLog: handed }: ObservedNode, index: number): boolean {
-  return handed.hashAt(index) === committed[index - 1]?.hash;
+function matchesCommittedLog({ committed }: GroundTruth, { readyLog }: ObservedNode, index: number): boolean {
+  return readyLog.hashAt(index) === committed[index - 1]?.hash;
 }
 
 /**
@@ -41,14 +41,14 @@ function matchesCommittedLog({ committed }: GroundTruth, { readyLog: handed }: O
  */
 export function checkOneChangeAtATime(
   { id }: WatchedReplica,
-  { node, readyLog: handed, leaderTerm: ledTerm }: ObservedNode,
+  { node, readyLog, leaderTerm }: ObservedNode,
   { entries }: Ready,
 ): void {
-  if (node.role !== "leader" || ledTerm !== node.term) return;
+  if (node.role !== "leader" || leaderTerm !== node.term) return;
   for (const entry of entries) {
     if (entry.type !== "membership" || entry.term !== node.term) continue;
-    const before = handed
-      .entriesAfter(handed.baseIndex)
+    const before = readyLog
+      .entriesAfter(readyLog.baseIndex)
       .findLast((each) => each.type === "membership" && each.index < entry.index);
     if (before !== undefined && before.index > node.commitIndex) {
       violated(
@@ -56,7 +56,7 @@ export function checkOneChangeAtATime(
         `${id} appended membership change ${entry.index} while change ${before.index} was not committed`,
       );
     }
-    if ((handed.termAt(node.commitIndex) ?? node.term) < node.term) {
+    if ((readyLog.termAt(node.commitIndex) ?? node.term) < node.term) {
       violated(
         "M2 no change before a commit of the term",
         `${id} appended membership change ${entry.index} before committing in term ${node.term}`,
@@ -66,8 +66,8 @@ export function checkOneChangeAtATime(
 }
 
 /** M3, §6: the configuration in use is the last one in the log. */
-export function checkLatestConfiguration({ id }: WatchedReplica, { node, readyLog: handed }: ObservedNode): void {
-  const last = handed.membershipAt(handed.lastIndex);
+export function checkLatestConfiguration({ id }: WatchedReplica, { node, readyLog }: ObservedNode): void {
+  const last = readyLog.membershipAt(readyLog.lastIndex);
   if (last !== node.membership && !sameMembership(last, node.membership)) {
     violated(
       "M3 last configuration in the log",
@@ -77,12 +77,12 @@ export function checkLatestConfiguration({ id }: WatchedReplica, { node, readyLo
 }
 
 /** M5, §6: a leader steps down once its removal from the voters is committed. */
-export function checkRemovedLeaderStepsDown({ id }: WatchedReplica, { node, readyLog: handed }: ObservedNode): void {
+export function checkRemovedLeaderStepsDown({ id }: WatchedReplica, { node, readyLog }: ObservedNode): void {
   if (node.role !== "leader" || isVoter(node.membership, id) || isJoint(node.membership)) return;
-  if (handed.lastMembershipIndex <= node.commitIndex && handed.lastIndex === node.lastIndex) {
+  if (readyLog.lastMembershipIndex <= node.commitIndex && readyLog.lastIndex === node.lastIndex) {
     violated(
       "M5 a removed leader steps down",
-      `${id} is still the leader although its removal at ${handed.lastMembershipIndex} is committed`,
+      `${id} is still the leader although its removal at ${readyLog.lastMembershipIndex} is committed`,
     );
   }
 }
@@ -91,8 +91,8 @@ export function checkRemovedLeaderStepsDown({ id }: WatchedReplica, { node, read
  * M8, dissertation §3.10: a leader accepts no proposals during a transfer; otherwise its successor might never catch
  * up.
  */
-export function checkNoProposalInTransfer({ id }: WatchedReplica, { node, lastState: seen }: ObservedNode): void {
-  if (node.lastIndex <= seen.lastIndex) return;
+export function checkNoProposalInTransfer({ id }: WatchedReplica, { node, lastState }: ObservedNode): void {
+  if (node.lastIndex <= lastState.lastIndex) return;
   const { transferTarget } = node.status();
   if (transferTarget !== undefined) {
     violated(

@@ -64,9 +64,9 @@ export class RaftInvariants {
 
   /** The number of a replica. An unknown id gets the next one. */
   numberOf(id: string): number {
-    const { replicaNumbers: numbers } = this.truth;
-    const number = numbers.get(id) ?? numbers.size;
-    numbers.set(id, number);
+    const { replicaNumbers } = this.truth;
+    const number = replicaNumbers.get(id) ?? replicaNumbers.size;
+    replicaNumbers.set(id, number);
     return number;
   }
 
@@ -107,7 +107,7 @@ export class RaftInvariants {
 
   /** Checks a node after it has handled an input. */
   handled(replica: WatchedReplica, running: ObservedNode, input: NodeInput): void {
-    const { node, lastState: seen } = running;
+    const { node, lastState } = running;
     running.inputsSinceReady++;
     elections.checkTermMonotonic(replica, running);
     logs.checkCommitIndex(replica, running);
@@ -118,14 +118,15 @@ export class RaftInvariants {
     if (input.type === "propose" || input.type === "membership")
       memberships.checkNoProposalInTransfer(replica, running);
     const isLeader = node.role === "leader";
-    if (isLeader && seen.role !== "leader") this.#checkNewLeader(replica, running);
-    if (node.commitIndex > seen.commitIndex) {
-      if (isLeader || (seen.role === "leader" && node.term === seen.term)) this.#checkLeaderCommit(replica, running);
+    if (isLeader && lastState.role !== "leader") this.#checkNewLeader(replica, running);
+    if (node.commitIndex > lastState.commitIndex) {
+      if (isLeader || (lastState.role === "leader" && node.term === lastState.term))
+        this.#checkLeaderCommit(replica, running);
       memberships.checkRemovedLeaderStepsDown(replica, running);
     }
-    if (node.membership !== seen.membership) this.#onMembershipChange(running);
+    if (node.membership !== lastState.membership) this.#onMembershipChange(running);
     this.#lastMessage = input.type === "message" ? input.message : undefined;
-    if (node.role !== seen.role || node.term !== seen.term) this.#onRoleChange(input, running);
+    if (node.role !== lastState.role || node.term !== lastState.term) this.#onRoleChange(input, running);
     this.#listener.onInput(replica, running, input);
     saveObservedState(running);
     if (++this.#inputCount % SWEEP_EVERY === 0) this.#listener.runPeriodicChecks();
@@ -134,14 +135,14 @@ export class RaftInvariants {
   /** Checks a Ready before any of its effects are performed. */
   checkReady(replica: WatchedReplica, running: ObservedNode, ready: Ready): void {
     const { truth } = this;
-    const { node, readyLog: handed, inputsSinceReady: inputs } = running;
+    const { node, readyLog, inputsSinceReady: inputs } = running;
     running.inputsSinceReady = 0;
     const { snapshot, entries } = ready;
     logs.checkLeaderAppendOnly(replica, running, ready);
     logs.checkTruncation(replica, running, { ready, inputs });
-    if (entries[0] !== undefined && entries[0].index <= handed.lastIndex)
+    if (entries[0] !== undefined && entries[0].index <= readyLog.lastIndex)
       this.#coverage.increment("follower logs truncated");
-    handed.store(ready, snapshot === undefined ? 0 : this.logHashAt(snapshot.lastIncludedIndex));
+    readyLog.store(ready, snapshot === undefined ? 0 : this.logHashAt(snapshot.lastIncludedIndex));
     const isLeader = node.role === "leader";
     if (entries.length > 0) {
       logs.checkLogMatching(truth, replica, running, ready);
@@ -156,9 +157,9 @@ export class RaftInvariants {
       ready.committedEntries.at(-1)?.index ?? snapshot?.lastIncludedIndex ?? running.readyCommitIndex;
     if (snapshot !== undefined) snapshots.checkSnapshotCommitted(truth, replica, snapshot);
     for (const { index } of ready.committedEntries)
-      logs.checkCommittedEntry(truth, replica.id, index, handed.hashAt(index));
+      logs.checkCommittedEntry(truth, replica.id, index, readyLog.hashAt(index));
     for (const message of ready.messagesAfterPersist) {
-      elections.checkCandidateUpToDate(truth, replica, { message, handed, inputs });
+      elections.checkCandidateUpToDate(truth, replica, { message, handed: readyLog, inputs });
       if (inputs === 1) elections.checkVoteIdempotent(replica, { running, message, request: this.#lastMessage });
     }
     if (inputs === 1)
@@ -198,8 +199,8 @@ export class RaftInvariants {
   }
 
   #checkMessage(replica: WatchedReplica, running: ObservedNode, message: Message): void {
-    const { node, lastState: seen } = running;
-    if (message.term < seen.term) {
+    const { node, lastState } = running;
+    if (message.term < lastState.term) {
       this.#coverage.increment("messages of older terms received");
       elections.checkStaleMessageIgnored(this.truth, replica, { running, message });
     }
@@ -222,14 +223,14 @@ export class RaftInvariants {
 
   #checkLeaderCommit(replica: WatchedReplica, running: ObservedNode): void {
     const { truth, replicas } = this;
-    const { node, lastState: seen, readyLog: handed } = running;
+    const { node, lastState, readyLog } = running;
     logs.checkOwnTermCommit(replica, running);
-    const hash = handed.hashAt(node.commitIndex) ?? Number.NaN;
-    logs.checkCommitDurable(seen.membership, { index: node.commitIndex, hash, by: replica.id }, replicas);
-    if (isJoint(seen.membership)) this.#coverage.increment("commits by a joint configuration");
-    for (let index = seen.commitIndex + 1; index <= node.commitIndex; index++) {
-      const entry = handed.entryAt(index);
-      const entryHash = handed.hashAt(index) ?? Number.NaN;
+    const hash = readyLog.hashAt(node.commitIndex) ?? Number.NaN;
+    logs.checkCommitDurable(lastState.membership, { index: node.commitIndex, hash, by: replica.id }, replicas);
+    if (isJoint(lastState.membership)) this.#coverage.increment("commits by a joint configuration");
+    for (let index = lastState.commitIndex + 1; index <= node.commitIndex; index++) {
+      const entry = readyLog.entryAt(index);
+      const entryHash = readyLog.hashAt(index) ?? Number.NaN;
       if (entry === undefined)
         violated(
           "R10 commit is durable on a quorum",
@@ -252,34 +253,34 @@ export class RaftInvariants {
   }
 
   #onMembershipChange(running: ObservedNode): void {
-    const { node, lastState: seen } = running;
+    const { node, lastState } = running;
     memberships.checkQuorumsOverlap(this.truth, this.replicas);
     if (node.role === "leader") logs.resetNewMatchIndexes(this.truth, running, this.replicas);
-    if (node.role === "leader" && isJoint(seen.membership) && !isJoint(node.membership)) {
+    if (node.role === "leader" && isJoint(lastState.membership) && !isJoint(node.membership)) {
       this.#coverage.increment("joint configurations left");
     }
   }
 
-  #onRoleChange(input: NodeInput, { node, lastState: seen }: ObservedNode): void {
-    if (seen.role === "candidate" && node.role !== "leader" && node.role !== "candidate") {
+  #onRoleChange(input: NodeInput, { node, lastState }: ObservedNode): void {
+    if (lastState.role === "candidate" && node.role !== "leader" && node.role !== "candidate") {
       this.#coverage.increment("candidates that failed");
     }
-    if (seen.role !== "leader" || node.role === "leader") return;
+    if (lastState.role !== "leader" || node.role === "leader") return;
     if (input.type === "tick") this.#coverage.increment("leaders that stepped down by CheckQuorum");
-    else if (node.term === seen.term) this.#coverage.increment("leaders removed by a committed change");
+    else if (node.term === lastState.term) this.#coverage.increment("leaders removed by a committed change");
   }
 }
 
-function saveObservedState({ node, lastState: seen }: ObservedNode): void {
-  seen.role = node.role;
-  seen.term = node.term;
-  seen.votedFor = node.votedFor;
-  seen.leader = node.leader;
-  seen.commitIndex = node.commitIndex;
-  seen.lastIndex = node.lastIndex;
-  seen.lastApplied = node.lastApplied;
-  seen.electionElapsedTicks = node.electionElapsedTicks;
-  seen.membership = node.membership;
+function saveObservedState({ node, lastState }: ObservedNode): void {
+  lastState.role = node.role;
+  lastState.term = node.term;
+  lastState.votedFor = node.votedFor;
+  lastState.leader = node.leader;
+  lastState.commitIndex = node.commitIndex;
+  lastState.lastIndex = node.lastIndex;
+  lastState.lastApplied = node.lastApplied;
+  lastState.electionElapsedTicks = node.electionElapsedTicks;
+  lastState.membership = node.membership;
 }
 
 const RAFT_TYPES: ReadonlySet<string> = new Set<Message["type"]>([

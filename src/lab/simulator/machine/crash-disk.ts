@@ -163,8 +163,8 @@ function sync(file: File): void {
   dirty.clear();
 }
 
-function apply(names: Map<string, File>, { removedName: gone, name, file }: NameChange): void {
-  if (gone !== undefined) names.delete(gone);
+function apply(names: Map<string, File>, { removedName, name, file }: NameChange): void {
+  if (removedName !== undefined) names.delete(removedName);
   if (name !== undefined && file !== undefined) names.set(name, file);
 }
 

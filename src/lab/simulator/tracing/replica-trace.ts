@@ -62,15 +62,15 @@ export function inputEvents(
   at: number,
   { replica: { id: replica }, running, input }: { replica: WatchedReplica; running: ObservedNode; input: NodeInput },
 ): TraceEvent[] {
-  const { node, lastState: seen } = running;
+  const { node, lastState } = running;
   const changes: Omit<StateEvent, "type" | "at" | "replica"> = {
-    ...(node.role !== seen.role && { role: node.role }),
-    ...(node.leader !== seen.leader && { leader: node.leader ?? null }),
-    ...(node.term !== seen.term && { term: node.term }),
-    ...(node.votedFor !== seen.votedFor && { votedFor: node.votedFor ?? null }),
-    ...(node.commitIndex !== seen.commitIndex && { commitIndex: node.commitIndex }),
-    ...(node.lastApplied !== seen.lastApplied && { lastApplied: node.lastApplied }),
-    ...(node.membership !== seen.membership && { membership: toTraceMembership(node.membership) }),
+    ...(node.role !== lastState.role && { role: node.role }),
+    ...(node.leader !== lastState.leader && { leader: node.leader ?? null }),
+    ...(node.term !== lastState.term && { term: node.term }),
+    ...(node.votedFor !== lastState.votedFor && { votedFor: node.votedFor ?? null }),
+    ...(node.commitIndex !== lastState.commitIndex && { commitIndex: node.commitIndex }),
+    ...(node.lastApplied !== lastState.lastApplied && { lastApplied: node.lastApplied }),
+    ...(node.membership !== lastState.membership && { membership: toTraceMembership(node.membership) }),
   };
   const events: TraceEvent[] = [];
   const timer = input.type === "tick" ? firedTimer(running) : undefined;
@@ -93,9 +93,9 @@ function stateChangeCause(input: NodeInput, timer: string | undefined): string |
  * The timer that a tick fired. A reset election timer means that it expired; a leader that steps down on a tick has
  * lost its quorum.
  */
-function firedTimer({ node, lastState: seen }: ObservedNode): string | undefined {
-  if (seen.role === "leader") return node.role === "leader" ? undefined : "check quorum";
-  return node.electionElapsedTicks <= seen.electionElapsedTicks ? "election" : undefined;
+function firedTimer({ node, lastState }: ObservedNode): string | undefined {
+  if (lastState.role === "leader") return node.role === "leader" ? undefined : "check quorum";
+  return node.electionElapsedTicks <= lastState.electionElapsedTicks ? "election" : undefined;
 }
 
 /** The changes of the log that a Ready shows, and the write that it begins. */

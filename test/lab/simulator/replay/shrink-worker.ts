@@ -30,7 +30,7 @@ export interface ShrinkWorkerResult {
 
 const { patches, seeds, system, limitMs } = workerData as ShrinkTask;
 patchModules(patches);
-const { scenarioOf, shrinkStepwise: shrinking, simulateSeed } = await import("../../../../src/lab/simulator/index.ts");
+const { scenarioOf, shrinkStepwise, simulateSeed } = await import("../../../../src/lab/simulator/index.ts");
 parentPort?.postMessage(hunt());
 
 function hunt(): ShrinkWorkerResult {
@@ -38,7 +38,7 @@ function hunt(): ShrinkWorkerResult {
     const report = simulateSeed(seed, { system, record: true });
     if (report.violation === undefined) continue;
     const began = cpuMs();
-    const steps = shrinking(scenarioOf(report));
+    const steps = shrinkStepwise(scenarioOf(report));
     let step = steps.next();
     while (step.done !== true && cpuMs() - began < limitMs) step = steps.next();
     const last = step.value;

@@ -140,11 +140,11 @@ export function named(number: number | undefined, marked: boolean): { number?: n
 }
 
 /** Whether a send belongs to the broadcast of the last row. */
-function isSameBroadcast({ sends, outcomes, queuedEntries: behind }: Row, next: SendEvent): boolean {
+function isSameBroadcast({ sends, outcomes, queuedEntries }: Row, next: SendEvent): boolean {
   const [first] = sends;
   return (
     first !== undefined &&
-    behind.length === 0 &&
+    queuedEntries.length === 0 &&
     first.from === next.from &&
     first.message === next.message &&
     next.at - first.at < SAME_ROW_MS &&

@@ -150,8 +150,8 @@ export class WatchSession {
   /** Cancels the watchers whose keys the client may no longer read. */
   private cancelUnauthorizedWatchers(): void {
     const { responses } = this.options;
-    for (const [storeId, { id, keyRange: watches }] of this.byStoreId) {
-      const refusal = this.checkReadPermission(watches);
+    for (const [storeId, { id, keyRange }] of this.byStoreId) {
+      const refusal = this.checkReadPermission(keyRange);
       if (refusal === undefined) continue;
       this.stream.cancel(storeId);
       this.byStoreId.delete(storeId);
