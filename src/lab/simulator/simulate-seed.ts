@@ -4,7 +4,7 @@
 // A World is the simulated cluster with its network and clients. A Decision is one random choice, such as a fault, and
 // a schedule is a list of decisions to replay. Outsiders are the nodes that stay faulty during the liveness phase.
 
-import { AssertionError } from "../../base/index.ts";
+import { AssertionError, invariantOf } from "../../base/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
 import type { Coverage } from "./coverage.ts";
 import type { DatabaseObserver } from "./database/observer.ts";
@@ -197,7 +197,7 @@ export function recordViolation(world: World, error: unknown): RuleViolation {
 
 function violationOf(error: unknown): Omit<RuleViolation, "at"> {
   if (error instanceof RuleBroken) return { oracle: error.oracle, rule: error.rule, detail: error.message };
-  if (error instanceof AssertionError) return { oracle: "assertion", rule: error.message, detail: error.message };
+  if (error instanceof AssertionError) return { oracle: "assertion", rule: invariantOf(error), detail: error.message };
   if (error instanceof Error) {
     return { oracle: "assertion", rule: `no ${error.name}`, detail: `${error.message}\n${error.stack ?? ""}` };
   }

@@ -5,7 +5,7 @@
 // each one that was sent may arrive at any time, repeatedly, or never. That covers all network faults, and it lets one
 // state subsume another: if two differ only in their messages, everything that is possible with the smaller set is
 // possible with the larger one.
-import { assert } from "../../../base/index.ts";
+import { assert, invariantOf } from "../../../base/index.ts";
 import { membershipOf } from "../../../raft/index.ts";
 import { RuleBroken, type RuleViolation } from "../violation.ts";
 import { Automaton, type AutomatonInput, type LocalState, TIMEOUT_MS, type Transition } from "./automaton.ts";
@@ -250,5 +250,5 @@ function describeEvent({ nodeIndex, input, dies }: Event): string {
 function violationOf(error: unknown): NonNullable<ExhaustiveResult["violation"]> {
   if (error instanceof RuleBroken) return { oracle: error.oracle, rule: error.rule, detail: error.message };
   if (!(error instanceof Error)) throw error;
-  return { oracle: "assertion", rule: error.message, detail: `${error.name}: ${error.message}` };
+  return { oracle: "assertion", rule: invariantOf(error), detail: `${error.name}: ${error.message}` };
 }
