@@ -135,6 +135,47 @@ for (const release of RELEASES) {
   test(`a cluster of ${release} is upgraded one member at a time, under load`, { skip }, (t) => upgrade(t, release));
 }
 
+for (const release of RELEASES.filter((each) => CLUSTER_VERSIONS[each] === NEWEST_VERSION)) {
+  const skip = skipWithout(release);
+  test(`a fully upgraded cluster returns to ${release} under load, also after kill -9`, { skip }, async () => {
+    const old = checkOut(release);
+    await using cluster = await Cluster.start({ product: "keelson", size: 3, checkout: old });
+    await using running = new AsyncDisposableStack();
+    const writers = cluster.members.map((member) =>
+      running.adopt(new Writer(member, undefined), (each) => each.stop()),
+    );
+    for (const writer of writers) writer.start();
+    const awaitWrites = async (): Promise<void> => {
+      for (const { acknowledged } of writers) {
+        const goal = acknowledged.length + 10;
+        await eventually("each member acknowledges writes", () => acknowledged.length >= goal);
+      }
+    };
+    const switchTo = async (checkout: string | undefined, members: MemberProcess[], how: "stop" | "kill") => {
+      await awaitWrites();
+      await Promise.all(members.map((member) => member[how]()));
+      for (const member of members) member.checkout = checkout;
+      await cluster.startMembers(members);
+    };
+    await switchTo(undefined, [...cluster.members], "kill");
+    await switchTo(old, [cluster.member(0)], "stop");
+    await switchTo(old, cluster.members.slice(1), "kill");
+    await awaitWrites();
+    await running.disposeAsync();
+    for (const { clientUrl } of cluster.members) {
+      await using client = new Client({ endpoints: clientUrl, requestTimeoutMs: 60_000 });
+      await assertNoLostWrites(client, writers);
+    }
+  });
+}
+
+async function assertNoLostWrites(client: Client, writers: readonly Writer[]): Promise<void> {
+  const { kvs } = await client.get("load/", { prefix: true, keysOnly: true });
+  const present = new Set(kvs.map(({ keyText }) => keyText));
+  const lost = writers.flatMap(({ acknowledged }) => acknowledged.filter((key) => !present.has(key)));
+  assert.deepEqual(lost, [], "no acknowledged write is lost");
+}
+
 async function clientOf(checkout: string): Promise<typeof Client> {
   return (await import(path.join(checkout, "src/client/index.ts"))).Client;
 }
@@ -200,8 +241,6 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
   });
   await sessions.finish();
   assert.equal(await client.increment("counted"), counted + 1);
-  const { kvs } = await client.get("load/", { prefix: true, keysOnly: true });
-  const present = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
   const acknowledged = writers.flatMap((writer) => writer.acknowledged);
   const failedAtRestarts = writers.reduce((sum, writer) => sum + writer.failedAtRestarts, 0);
   t.diagnostic(`${acknowledged.length} writes acknowledged, ${failedAtRestarts} failed at members that restarted`);
@@ -210,11 +249,7 @@ async function upgrade(t: TestContext, release: Release): Promise<void> {
     [],
     "only a member that restarts fails requests",
   );
-  assert.deepEqual(
-    acknowledged.filter((key) => !present.has(key)),
-    [],
-    "no acknowledged write is lost",
-  );
+  await assertNoLostWrites(client, writers);
 
   const late = cluster.member(2);
   await late.stop();
