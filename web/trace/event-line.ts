@@ -1,5 +1,6 @@
 // One-line descriptions of events and messages, for tooltips, stepping, labels and screen readers.
 import {
+  guessSuffix,
   isRoutine,
   type Messages,
   narrate,
@@ -124,10 +125,10 @@ const LABEL_MAX = 24;
 export function arrowLabel(recording: Recording, row: number): string {
   const send = recording.sendOf(row);
   if (send === undefined) return "";
-  const { isYes } = recording.meaningOf(send);
+  const { isYes, isGuess } = recording.meaningOf(send);
   const type = send.message.length <= LABEL_MAX ? send.message : `${send.message.slice(0, LABEL_MAX - 1)}…`;
   const isBetweenReplicas = [send.from, send.to].every((name) => recording.replicas.includes(name));
-  return isYes === undefined || !isBetweenReplicas ? type : `${type}: ${isYes ? "yes" : "no"}`;
+  return isYes === undefined || !isBetweenReplicas ? type : `${type}: ${isYes ? "yes" : "no"}${guessSuffix(isGuess)}`;
 }
 
 /** Describes a probe's result, such as "K: 0003 returned the last acknowledged value." */

@@ -24,7 +24,16 @@ export { story } from "./story.ts";
 export type { OrderSummary, Story, StoryStep } from "./story-parts.ts";
 export { eventText } from "./text/event-text.ts";
 export { code, type Phrase, type PhrasePart, plainText, say } from "./text/phrase.ts";
-export { commandText, count, durationText, listText, requestText, seconds, valueText } from "./text/words.ts";
+export {
+  commandText,
+  count,
+  durationText,
+  guessSuffix,
+  listText,
+  requestText,
+  seconds,
+  valueText,
+} from "./text/words.ts";
 export { violationStory } from "./violation/violation-story.ts";
 export type { Explanation, ExplanationStep, Question } from "./why/question.ts";
 export { why } from "./why/why.ts";

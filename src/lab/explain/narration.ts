@@ -6,7 +6,7 @@ import { OUTCOME } from "./recording/messages.ts";
 import type { Recording } from "./recording/recording.ts";
 import { eventText } from "./text/event-text.ts";
 import { code, type Phrase, say, strong } from "./text/phrase.ts";
-import { entryNames, listText, requestText, valueText } from "./text/words.ts";
+import { entryNames, guessSuffix, listText, requestText, valueText } from "./text/words.ts";
 
 /** One line of a narration. */
 export interface NarrationLine {
@@ -179,7 +179,7 @@ function roleLines(recording: Recording, { replica, role, term }: StateEvent, nu
 
 function sendLines(recording: Recording, event: SendEvent): readonly Line[] {
   const { from, to, term } = event;
-  const { kind, isAnswer, isYes } = recording.meaningOf(event);
+  const { kind, isAnswer, isYes, isGuess } = recording.meaningOf(event);
   if (kind === "append" && !isAnswer) return sentEntryLines(recording, event);
   if (kind === "vote" && !isAnswer) {
     return [
@@ -188,7 +188,7 @@ function sendLines(recording: Recording, event: SendEvent): readonly Line[] {
   }
   if (kind === "vote" && isYes === true) {
     const text = (names: readonly TraceNodeId[]): Phrase =>
-      say`${listText(names)} ${names.length === 1 ? "votes" : "vote"} for ${to}`;
+      say`${listText(names)} ${names.length === 1 ? "votes" : "vote"} for ${to}${guessSuffix(isGuess)}`;
     return [{ key: `vote:${to}:${term}`, name: from, text }];
   }
   if (kind === "handover" && !isAnswer) {

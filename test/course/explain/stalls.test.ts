@@ -205,3 +205,18 @@ test("too few generated gets are attributed to a late first put, not to a later 
   const { causes } = diagnosisOf(run.event({ type: "heal", at: 35 }), "gets generated");
   assert.match(causes[0]?.text ?? "", /^The first put was acknowledged at 6\.900 s\. That was 1\.9 s after/);
 });
+
+test("a missing majority explains requests to dead replicas, and those in the run's last second", () => {
+  const run = led();
+  for (const replica of REPLICAS.slice(0, 3)) run.event({ type: "kill", at: 4, replica });
+  run.ask(5, "put", { to: "0000", value: "a" });
+  run.ask(9, "put", { to: "0004", value: "b" });
+  assert.match(diagnosisOf(run, STALLED).causes[0]?.title ?? "", /^2 of 2 .* no majority remained connected$/);
+});
+
+test("the diagnosis says that the config killed every replica", () => {
+  const run = led();
+  for (const replica of REPLICAS) run.event({ type: "kill", at: 4, replica });
+  run.event({ type: "violation", at: 4, rule: "no-replica-left", detail: "no replica is running" });
+  assert.equal(diagnosisOf(run, "conduct").causes[0]?.title, "The config killed every replica");
+});

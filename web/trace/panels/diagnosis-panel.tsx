@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import {
   type Cause,
+  guessSuffix,
   type OrderSummary,
   type Phrase,
   type Recording,
@@ -33,7 +34,7 @@ export function DiagnosisPanel({ recording, causes, failureStory, goTo }: Diagno
     <div class="explanations">
       {steps.length > 0 && (
         <section>
-          <h2>What the trace proves</h2>
+          <h2>What the trace {cause?.reliesOnGuessedFields ? "suggests" : "proves"}</h2>
           <Steps steps={steps} goTo={goTo} />
         </section>
       )}
@@ -66,7 +67,10 @@ export function DiagnosisPanel({ recording, causes, failureStory, goTo }: Diagno
           <h2>Also in this run</h2>
           {others.map((other) => (
             <details key={other.text}>
-              <summary>{other.title}</summary>
+              <summary>
+                {other.title}
+                {guessSuffix(other.reliesOnGuessedFields)}
+              </summary>
               <p class="lines">{textWithStderr(other)}</p>
               <Steps steps={other.steps} goTo={goTo} />
             </details>

@@ -1,5 +1,7 @@
 // The table of runs with their verdicts and primary failure causes, and the controls for switching between runs.
+
 import type { JSX } from "preact";
+import { guessSuffix } from "../../../src/lab/explain/index.ts";
 import type { Source } from "../read/source.ts";
 import { sentence } from "../sentence.ts";
 import { VerdictBadge, withoutFailedPrefix } from "../verdict-badge.tsx";
@@ -70,7 +72,12 @@ function Findings({ summary }: { readonly summary: Summary | undefined }): JSX.E
         ))}
       </td>
       <td>
-        {cause !== undefined && <p>{cause.title}</p>}
+        {cause !== undefined && (
+          <p>
+            {cause.title}
+            {guessSuffix(cause.reliesOnGuessedFields)}
+          </p>
+        )}
         {cause?.guess !== undefined && (
           <p>
             <span class="guess-mark">Guess</span> {sentence(cause.guess.mistake)}

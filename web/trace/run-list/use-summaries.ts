@@ -10,7 +10,7 @@ export interface Summary extends Pick<Diagnosis, "verdict" | "failures"> {
   readonly name: string;
   readonly wasMachineBusy: boolean;
   /** The primary failure cause, as shown on the run's own page. */
-  readonly cause: Pick<Cause, "title" | "guess"> | undefined;
+  readonly cause: Pick<Cause, "title" | "guess" | "reliesOnGuessedFields"> | undefined;
   /** Why the file could not be read to its end. */
   readonly problem: string | undefined;
 }

@@ -28,6 +28,8 @@ export interface Cause {
   readonly proof: string;
   /** The proven events in order of time; at most five. */
   readonly steps: readonly StoryStep[];
+  /** If true, `title`, `proof` and `steps` hold only if a guess about a message field is right, as `proof` says. */
+  readonly reliesOnGuessedFields?: boolean;
   /** Present when `certainty` is "guess". */
   readonly guess?: { readonly mistake: string; readonly evidence: string; readonly check: string };
   /** Other mistakes that fit the same facts, each with a way to check for it. */

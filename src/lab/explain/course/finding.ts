@@ -28,6 +28,8 @@ export interface RuleFinding {
   readonly stderr?: readonly string[] | undefined;
   /** Whether machine load could produce the same finding with a correct replica. */
   readonly mayBeLoad?: boolean;
+  /** Set by guessed-fields.ts, not by the rules. */
+  readonly reliesOnGuessedFields?: boolean;
 }
 
 /** A request that never got an `ok`, and its last attempt. */
@@ -86,6 +88,7 @@ export function causeOf(recording: Recording, finding: RuleFinding): Cause {
     title,
     proof,
     steps,
+    ...(finding.reliesOnGuessedFields && { reliesOnGuessedFields: true }),
     ...(guess && { guess }),
     candidates,
     ...(advice && { advice }),

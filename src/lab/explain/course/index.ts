@@ -2,12 +2,13 @@
 // they explain.
 import { runAllSteps, type Steps } from "../../../base/index.ts";
 import type { Recording } from "../recording/recording.ts";
-import { count } from "../text/words.ts";
+import { count, seconds } from "../text/words.ts";
 import { detectBusyMachine } from "./busy-machine.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 import { decreasedTerm, doubleVote, minorityLeader, noStepDown, outdatedLeader, twoLeaders } from "./elections.ts";
 import { causesOfStep } from "./failed-step.ts";
 import { causeOf, distinctFindings, type RankedFinding, type RuleFinding } from "./finding.ts";
+import { findingsWithCaveats } from "./guessed-fields.ts";
 import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
 import { isMistake } from "./mistakes.ts";
 import { crashes, earlyMessage, isStorm, messageCount, protocolViolations } from "./processes.ts";
@@ -68,7 +69,7 @@ function failuresOf({ verdict, violations }: Recording): readonly string[] {
 function* explainRun(recording: Recording): Steps<Pick<Diagnosis, "busyMachine" | "causes">> {
   const busyMachine = detectBusyMachine(recording);
   const isExplainedByLoad = ({ mayBeLoad = false }: RuleFinding): boolean => mayBeLoad && busyMachine !== undefined;
-  const found = recording.isCourseRun ? yield* collectFindings(recording) : [];
+  const found = recording.isCourseRun ? yield* findingsWithCaveats(recording, collectFindings) : [];
   const findings = recording.verdict?.passed
     ? found.filter((finding) => !isExplainedByLoad(finding)).map(withoutGuess)
     : found.map((finding) => (isExplainedByLoad(finding) ? withoutBlame(finding) : finding));
@@ -104,7 +105,7 @@ function* collectFindings(recording: Recording): Steps<readonly RuleFinding[]> {
   const proven = brokenRules.filter((finding) => finding?.evidence === undefined);
   const findings = [...fatalErrors, ...distinctFindings([...ranked, storm, ...proven])];
   if (findings.length === 0 && verdictOf(recording) === "failed")
-    findings.push(safetyViolation ?? unexplained(recording));
+    findings.push(safetyViolation ?? allKilled(recording) ?? unexplained(recording));
   const isNew = ({ title }: RuleFinding): boolean => findings.every((finding) => finding.title !== title);
   return [...findings, ...distinctFindings(remarks).filter(isNew)];
 }
@@ -170,6 +171,19 @@ function withoutGuess({ evidence, kind, candidates = [], ...facts }: RuleFinding
 /** Leaves only the facts of a finding. */
 function withoutBlame({ kind, ...facts }: RuleFinding): RuleFinding {
   return { ...facts, kind: isMistake(kind) ? "unknown" : kind, candidates: [], advice: undefined };
+}
+
+/** Explains a run that ended because its config killed every replica. Crashes are diagnosed separately. */
+function allKilled(recording: Recording): RuleFinding | undefined {
+  const kill = recording.lifecycleEvents.findLast(({ type }) => type === "kill");
+  if (kill === undefined || !hasViolated(recording, ["no-replica-left"])) return undefined;
+  const text = `${kill.replica}, the last running replica, was killed at ${seconds(kill.at)}.`;
+  return {
+    kind: "unknown",
+    title: "The config killed every replica",
+    proof: `${text} Raft can serve requests only while a majority is running.`,
+    steps: [{ event: kill.event, name: "Killed", text, isBroken: true }],
+  };
 }
 
 function unexplained(recording: Recording): RuleFinding {

@@ -2,11 +2,12 @@
 // prove that another rule was violated, or that the step's own rule was followed.
 import type { Steps } from "../../../base/index.ts";
 import { classifyMessage } from "../recording/message-meaning.ts";
-import { isAppend, isVoteRequest, type RecordedPeerMessage } from "../recording/peer-messages.ts";
+import { formOf, isAppend, isVoteRequest, type RecordedPeerMessage } from "../recording/peer-messages.ts";
 import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";
 import { doubleVote, minorityLeader, noStepDown, twoLeaders } from "./elections.ts";
 import type { RuleFinding } from "./finding.ts";
+import { guessCaveat } from "./guessed-fields.ts";
 import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
 import { type CauseKind, isMistake, type MistakeKind } from "./mistakes.ts";
 import { crashes } from "./processes.ts";
@@ -24,6 +25,8 @@ export interface Evidence {
   readonly refuted: readonly MistakeKind[];
   /** Whether the facts prove one of the `fitting` mistakes, without guessing what the messages mean. */
   readonly isCertain: boolean;
+  /** Whether `text` ends with a caveat, because it depends on a guess about a message field. */
+  readonly reliesOnGuessedFields?: boolean;
 }
 
 /** The findings from the trace of one attempt. */
@@ -38,6 +41,8 @@ export interface StepEvidence {
   readonly wrongGet: Evidence | undefined;
   /** A connected majority that still had no leader when the attempt ended. */
   readonly leaderless: Evidence | undefined;
+  /** Whether the attempt appears to have ended without a leader, even if the messages are ambiguous. */
+  readonly endsLeaderless: boolean;
   /** Vote requests to which no replica ever replied. */
   readonly noReplies: Evidence | undefined;
 }
@@ -51,12 +56,27 @@ const EARLY_ANSWER: readonly MistakeKind[] = ["commit-quorum", "answer-before-co
 /** The causes of a wrong get that the messages can prove. */
 const PROVABLE_READS: readonly CauseKind[] = ["read-at-follower", "read-at-deposed-leader"];
 
-/** Fields that may differ between two equivalent messages. */
-const INCIDENTAL_FIELD = /^(?:leader|MID|msg_id|in_reply_to)$|term/i;
-
 /** Examines the trace of an attempt. Call it after the last event. */
 export function* examineStepTrace(recording: Recording): Steps<StepEvidence> {
   yield* recording.completeInSteps();
+  const evidence = yield* collectEvidence(recording);
+  const { election, wrongGet, leaderless } = evidence;
+  if (recording.guesses.length === 0 || !(election?.isCertain || wrongGet || leaderless)) return evidence;
+  // As in guessed-fields.ts, evidence counts as a fact only if it is also found without the guesses.
+  const independent = yield* collectEvidence(yield* recording.withoutGuesses());
+  const withCaveat = (found: Evidence | undefined, other: Evidence | undefined): Evidence | undefined => {
+    if (found === undefined || found.text === other?.text) return found;
+    return { ...found, text: `${found.text} ${guessCaveat(recording)}`, isCertain: false, reliesOnGuessedFields: true };
+  };
+  return {
+    ...evidence,
+    election: election?.isCertain ? (independent.election ?? { ...election, isCertain: false }) : election,
+    wrongGet: withCaveat(wrongGet, independent.wrongGet),
+    leaderless: withCaveat(leaderless, independent.leaderless),
+  };
+}
+
+function* collectEvidence(recording: Recording): Steps<StepEvidence> {
   const leaderships = leadershipsOf(recording);
   const broken = brokenElection(recording, leaderships);
   yield;
@@ -67,12 +87,14 @@ export function* examineStepTrace(recording: Recording): Steps<StepEvidence> {
   const earlyAnswer = showsValues ? earlyAnswerEvidence(recording) : undefined;
   yield;
   const unanswered = isUnambiguous ? unansweredVoteRequests(recording) : undefined;
+  const leaderless = leaderlessEvidence(recording);
   return {
     crash: crashes(recording)[0],
     election: broken && { ...evidenceOf(broken), isCertain: isUnambiguous },
     earlyAnswer,
     wrongGet: wrongGetEvidence(recording, leaderships, isUnambiguous),
-    leaderless: isUnambiguous ? leaderlessEvidence(recording) : undefined,
+    leaderless: isUnambiguous ? leaderless : undefined,
+    endsLeaderless: leaderless !== undefined,
     noReplies: unanswered && evidenceOf(unanswered),
   };
 }
@@ -129,12 +151,6 @@ function hasUnambiguousMessages(recording: Recording): boolean {
 }
 
 function haveSameFormat(messages: readonly RecordedPeerMessage[]): boolean {
-  const formOf = ({ fields, from, to }: RecordedPeerMessage): string => {
-    const significant = [...fields].filter(([name]) => !INCIDENTAL_FIELD.test(name));
-    return JSON.stringify(
-      significant.map(([name, value]) => [name, value === from || value === to ? value === to : value]),
-    );
-  };
   return new Set(messages.map(formOf)).size <= 1;
 }
 

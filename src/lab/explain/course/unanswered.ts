@@ -105,6 +105,9 @@ function circumstanceWithoutStableLeader(
   const { at, to: replica, answers } = last;
   const unknown = (words: string): Circumstance => ({ kind: "unknown", words });
   const later = at + RESPONSE_TIME_MS;
+  const checkedAt = later > recording.endedAt ? at : later;
+  if (!recording.replicas.some((id) => hasMajority(recording, id, checkedAt)))
+    return unknown("were last sent when no majority remained connected");
   if (later > recording.endedAt) {
     if (request.attempts.length < ATTEMPTS_MAX) return unknown("were last sent in the run's last second");
     return { ...unknown("were repeatedly redirected or rejected"), candidates: ["wrong-redirect"] };
@@ -117,8 +120,6 @@ function circumstanceWithoutStableLeader(
   const heldRequest = (words: string): Circumstance =>
     servedAt > at ? { kind: "requests-dropped", words } : { ...unknown(words), candidates: ["requests-dropped"] };
   if (!hasMajority(recording, replica, at) || !hasMajority(recording, replica, later)) {
-    const canOthersServe = recording.replicas.some((other) => hasMajority(recording, other, later));
-    if (!canOthersServe) return unknown("were last sent when no majority remained connected");
     return heldRequest("went to a replica that could not reach a majority");
   }
   const span = recording.inferredLane(replica).at(at);

@@ -10,8 +10,9 @@
 //   success        is the reply after which a candidate becomes leader, or a leader acknowledges a put
 // A shape that fits none of these keeps the meaning of its name.
 import type { Steps } from "../../../base/index.ts";
-import { courseNameOf, type TracedOperation } from "./operations.ts";
+import type { TracedOperation } from "./operations.ts";
 import { isAppend, isVoteRequest, type RecordedPeerMessage } from "./peer-messages.ts";
+import { guessVerdicts } from "./verdicts.ts";
 
 type Shape = readonly RecordedPeerMessage[];
 
@@ -40,18 +41,22 @@ interface Shapes {
 
 type Pairings = ReadonlyMap<RecordedPeerMessage, Pairing>;
 
-/** Sets the meaning of each message. */
+/**
+ * Sets the meaning of each message, and returns a clause for each guess about a field. Without `guessesFields`, terms
+ * and verdicts that would have to be guessed remain unknown.
+ */
 export function* learnDialect(
   peers: readonly RecordedPeerMessage[],
   operations: readonly TracedOperation[],
-): Steps<void> {
+  { guessesFields }: { readonly guessesFields: boolean },
+): Steps<readonly string[]> {
   const messages = peers.filter(({ kind }) => kind === "vote" || kind === "append" || kind === "other");
   const shapes: Shapes = {
     messages,
     unclassified: new Set(Map.groupBy(messages, shapeKey).values()),
     broadcasts: broadcastsIn(peers),
   };
-  learnTerms(messages);
+  const termField = guessesFields ? learnTerms(messages) : undefined;
   classifyForwarding(shapes, operations);
   classifyVoteRequests(shapes);
   const votes = yield* classifyVotes(shapes);
@@ -59,9 +64,10 @@ export function* learnDialect(
   const replies = yield* classifyAppendReplies(shapes);
   discardPreVotes(shapes);
   linkAnswers(messages, { votes, replies });
-  const acknowledgements = operations.flatMap((each) => (courseNameOf(each) === "put" && each.ok ? [each.ok] : []));
-  learnVerdicts(messages, "vote", firstAppendsAfterElections(messages));
-  learnVerdicts(messages, "append", acknowledgements);
+  const guesses = guessVerdicts(messages, operations);
+  if (guessesFields) return termField === undefined ? guesses : [`the field “${termField}” is the term`, ...guesses];
+  for (const message of messages) if (message.isGuess) message.isYes = undefined;
+  return [];
 }
 
 function classifyForwarding(shapes: Shapes, operations: readonly TracedOperation[]): void {
@@ -182,11 +188,11 @@ function fraction(shape: Shape, passes: (message: RecordedPeerMessage) => boolea
 /**
  * Infers which field holds the term, if no field name reveals it. The field must start at 1 or 2, and only the run's
  * first message type may introduce new values, which the other types repeat. Nothing is inferred if several fields
- * match.
+ * match. Returns the name of the field.
  */
-function learnTerms(peers: readonly RecordedPeerMessage[]): void {
+function learnTerms(peers: readonly RecordedPeerMessage[]): string | undefined {
   const [first] = peers;
-  if (first === undefined || peers.some(({ term }) => term !== undefined)) return;
+  if (first === undefined || peers.some(({ term }) => term !== undefined)) return undefined;
   const hasOneType = peers.every(({ label }) => label === first.label);
   const names = [...first.fields].flatMap(([name, value]) => (value === 1 || value === 2 ? [name] : []));
   const [name, ...others] = names.filter((each) => {
@@ -198,8 +204,9 @@ function learnTerms(peers: readonly RecordedPeerMessage[]): void {
       repeated.every((value) => value === 0 || raised.has(value))
     );
   });
-  if (name === undefined || others.length > 0) return;
+  if (name === undefined || others.length > 0) return undefined;
   for (const message of peers) if (message.fields.has(name)) message.term = Number(message.fields.get(name));
+  return name;
 }
 
 /**
@@ -288,77 +295,3 @@ function* pairWithRequests(
 
 /** The search for a request covers this many earlier messages of its link. */
 const PAIRING_WINDOW = 16;
-
-/**
- * Learns which responses indicate success, if their field names don't show it. The last response that a candidate
- * receives before it becomes leader, or that a leader receives before it acknowledges a put, is usually a success. If
- * most of those look alike, such as "reply, r=1", then that form means success and "reply, r=0" means rejection.
- */
-function learnVerdicts(
-  peers: readonly RecordedPeerMessage[],
-  kind: "vote" | "append",
-  outcomes: readonly Pick<RecordedPeerMessage, "from" | "event">[],
-): void {
-  const answers = peers.filter((message) => message.kind === kind && message.isAnswer);
-  if (answers.every(({ isYes }) => isYes !== undefined)) return;
-  const flags = possibleVerdictFields(answers);
-  const signatureOf = (answer: RecordedPeerMessage): string => [answer.label, ...(flags.get(answer) ?? [])].join();
-  const decisive = outcomes
-    .slice(0, OUTCOMES_MAX)
-    .flatMap(({ from, event }) => answers.findLast(({ to, arrived }) => to === from && arrived < event) ?? []);
-  const [success] =
-    [...Map.groupBy(decisive, signatureOf).values()].find((same) => same.length > decisive.length / 2) ?? [];
-  if (success === undefined || success.isYes === false) return;
-  // After a split vote, the last response may be a rejection. With few elections, the run's first response must agree.
-  if (kind === "vote" && decisive.length < ELECTIONS_MIN && signatureOf(answers[0] ?? success) !== signatureOf(success))
-    return;
-  const isComparable = (answer: RecordedPeerMessage): boolean =>
-    answer.label === success.label && flags.get(answer)?.length === 1;
-  // Logs are empty at first, so the first append succeeds. If its answer differs, the flag means something else.
-  const isVerdict =
-    isComparable(success) &&
-    (kind === "vote" || signatureOf(answers.find(isComparable) ?? success) === signatureOf(success));
-  for (const answer of answers) {
-    if (signatureOf(answer) === signatureOf(success)) answer.isYes ??= true;
-    else if (isVerdict && isComparable(answer)) answer.isYes ??= false;
-  }
-}
-
-/** The first append that a replica sends after its vote requests shows that it has won. */
-function firstAppendsAfterElections(peers: readonly RecordedPeerMessage[]): readonly RecordedPeerMessage[] {
-  const candidates = new Set<string>();
-  const appends: RecordedPeerMessage[] = [];
-  for (const message of peers) {
-    if (isVoteRequest(message)) candidates.add(message.from);
-    if (isAppend(message) && candidates.has(message.from)) {
-      candidates.delete(message.from);
-      appends.push(message);
-    }
-  }
-  return appends;
-}
-
-/** This many elections and puts are enough to learn from. */
-const OUTCOMES_MAX = 200;
-const ELECTIONS_MIN = 5;
-
-/**
- * Finds the fields of each response that may indicate success: booleans, null, numbers that are only ever 0 or 1, and
- * the receiver's ID.
- */
-function possibleVerdictFields(
-  answers: readonly RecordedPeerMessage[],
-): ReadonlyMap<RecordedPeerMessage, readonly string[]> {
-  const counters = new Set(
-    answers.flatMap(({ fields }) => [...fields.keys()].filter((name) => Math.abs(Number(fields.get(name))) > 1)),
-  );
-  const isTerm = (name: string): boolean => answers.every(({ fields, term }) => fields.get(name) === term);
-  for (const name of answers[0]?.fields.keys() ?? []) if (isTerm(name)) counters.add(name);
-  const flagsIn = ({ fields, to }: RecordedPeerMessage): readonly string[] =>
-    [...fields].flatMap(([name, value]) => {
-      if (typeof value === "string")
-        return value === to && name !== "dst" && name !== "leader" ? [`${name}=receiver`] : [];
-      return value !== null && counters.has(name) ? [] : [`${name}=${value}`];
-    });
-  return new Map(answers.map((answer) => [answer, flagsIn(answer)]));
-}

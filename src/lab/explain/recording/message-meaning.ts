@@ -11,6 +11,8 @@ export interface MessageMeaning {
   readonly isAnswer: boolean;
   /** Whether a response indicates success, or undefined if that is unknown. */
   readonly isYes: boolean | undefined;
+  /** Whether `isYes` is only a guess, which every statement that relies on it must say. */
+  readonly isGuess?: boolean;
   readonly term: number | undefined;
 }
 
@@ -28,7 +30,10 @@ const KINDS: readonly (readonly [RegExp, MessageKind])[] = [
 const ANSWER = /(?:response|reply|result|ack|resp|answer|voted|appended|granted)$/i;
 const PRE_VOTE = /(?:^|\.)(?:is_?)?pre(?:_?vote)?$/i;
 const YES = /grant|success|accept|agree|approve|^(?:ok|yes|true|voted)$/i;
-const NO = /reject|refus|den[iy]|fail|nack|disagree|not_?(?:grant|ok|accept)|unsuccess|^(?:no|false)$/i;
+const NO =
+  /reject|refus|den[iy]|fail|nack|(?:not?|un|dis)[-_ ]?(?:grant|success|accept|agree|approve)|not[-_ ]?ok|^(?:no|false)$/i;
+/** A word such as "alreadyGranted" describes another request. */
+const OTHER_REQUEST = /already|before|previously|earlier|other|else/i;
 const VERDICT = /(?:^|\.)(?:vote|result|status)$/i;
 /** "term", "currentTerm", "payload.term_number"; not "lastLogTerm" or "entry.term". */
 const TERM =
@@ -86,7 +91,7 @@ function verdictIn(fields: MessageFields): boolean | undefined {
 
 function verdictOfWord(word: string): boolean | undefined {
   if (NO.test(word)) return false;
-  return YES.test(word) || undefined;
+  return (YES.test(word) && !OTHER_REQUEST.test(word)) || undefined;
 }
 
 function verdictOfSummary(summary = ""): boolean | undefined {

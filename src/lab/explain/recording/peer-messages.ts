@@ -111,6 +111,17 @@ export function isVoteRequest({ kind, isAnswer }: MessageMeaning): boolean {
   return kind === "vote" && !isAnswer;
 }
 
+/** Fields that may differ between two equivalent messages. */
+const INCIDENTAL_FIELD = /^(?:leader|MID|msg_id|in_reply_to)$|term/i;
+
+/** Returns a text that is equal for messages that differ only in their sender, receiver, terms and IDs. */
+export function formOf({ fields, from, to }: RecordedPeerMessage): string {
+  const significant = [...fields].filter(([name]) => !INCIDENTAL_FIELD.test(name));
+  return JSON.stringify(
+    significant.map(([name, value]) => [name, value === from || value === to ? value === to : value]),
+  );
+}
+
 function payloadOf(
   { body, bytes = 0 }: SendEvent,
   byValue: ReadonlyMap<JsonValue | undefined, TracedOperation>,

@@ -35,6 +35,8 @@ import { RoleTransitions, roleStateOf } from "./role-transitions.ts";
 const CHECKPOINT_INTERVAL_MIN = 1000;
 const EVENTS_PER_ITEM = 8;
 
+const EVENTS_PER_YIELD = 2000;
+
 /** The event types that can change a replica's role, term or leader. */
 const ROLE_EVENTS: ReadonlySet<string> = new Set(["state", "kill", "crash", "restart", "pause", "resume"]);
 
@@ -44,7 +46,6 @@ type RecordingOptions = { readonly skipsRetries?: boolean };
 /** A trace with its indexes. Events are numbered from 1, as in `keelson trace print`. */
 export class Recording {
   readonly messages = new Messages();
-  readonly operations = new Operations();
   readonly partitions = new PartitionSpans();
   readonly memberships = new Memberships();
   readonly entries = new EntryHistory();
@@ -60,9 +61,12 @@ export class Recording {
   readonly #lanes = new Map<TraceNodeId, Lane>();
   readonly #nodeIndexes = new Map<TraceNodeId, number>();
   readonly #skipsRetries: boolean;
+  #operations = new Operations();
   #run: RunEvent | undefined;
   #verdict: VerdictEvent | undefined;
   #peers: readonly RecordedPeerMessage[] = [];
+  #guessesFields = true;
+  #guesses: readonly string[] = [];
   #inferredLanes: ReadonlyMap<TraceNodeId, Lane> = new Map();
   /** The number of events when `complete` last ran. */
   #completedEventCount = 0;
@@ -71,6 +75,10 @@ export class Recording {
 
   constructor({ skipsRetries = false }: RecordingOptions = {}) {
     this.#skipsRetries = skipsRetries;
+  }
+
+  get operations(): Operations {
+    return this.#operations;
   }
 
   /** The trace's header event, or undefined if it has not been added yet. */
@@ -161,9 +169,28 @@ export class Recording {
   *completeInSteps(): Steps<void> {
     if (this.#completedEventCount === this.eventCount || !this.isCourseRun) return;
     this.#peers = yield* peerMessagesOf(this);
-    yield* learnDialect(this.#peers, this.operations.all);
+    this.#guesses = yield* learnDialect(this.#peers, this.operations.all, { guessesFields: this.#guessesFields });
     this.#completedEventCount = this.eventCount;
     this.#inferredLanes = inferLanes(this.replicas, this.#peers, this.lifecycleEvents);
+  }
+
+  /** The guesses about the fields of a completed course run, as clauses such as "the field “t” is the term". */
+  get guesses(): readonly string[] {
+    return this.#guesses;
+  }
+
+  /** Returns a completed copy in which the meaning of every guessed field is unknown. */
+  *withoutGuesses(): Steps<Recording> {
+    const copy = new Recording();
+    copy.#guessesFields = false;
+    for (const event of this.#events) {
+      copy.add(event);
+      if (copy.eventCount % EVENTS_PER_YIELD === 0) yield;
+    }
+    // The events may omit retries, without which a response cannot be matched to its operation.
+    copy.#operations = this.#operations;
+    yield* copy.completeInSteps();
+    return copy;
   }
 
   /** The messages between the replicas of a completed course run, in the order of sending. */

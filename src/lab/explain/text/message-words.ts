@@ -1,9 +1,9 @@
 // The contents of a message as a noun phrase: "a vote", "entries 5 to 7".
 import type { SendEvent, TraceNodeId } from "../../trace/index.ts";
-import { fieldOf } from "../recording/message-meaning.ts";
+import { fieldOf, type MessageMeaning } from "../recording/message-meaning.ts";
 import type { Recording } from "../recording/recording.ts";
 import { code, type Phrase, say } from "./phrase.ts";
-import { count, requestText } from "./words.ts";
+import { count, guessSuffix, requestText } from "./words.ts";
 
 /** Describes a message, for example as "entries 5 to 7". `isQuiet` is true for a heartbeat or a heartbeat response. */
 export function messageContents(
@@ -13,25 +13,30 @@ export function messageContents(
 ): Phrase {
   const clientText = clientContents(recording, event);
   if (clientText !== undefined) return clientText;
-  const { kind, isAnswer, isYes } = recording.meaningOf(event);
+  const { kind, isAnswer, isYes, isGuess = false } = recording.meaningOf(event);
   switch (kind) {
     case "vote":
       if (!isAnswer) return say`a request for a vote`;
-      return isYes === false ? say`a vote rejection` : say`a vote`;
+      return say`a vote${voteSuffix(isYes)}${guessSuffix(isGuess)}`;
     case "pre-vote":
       if (!isAnswer) return say`a pre-vote request`;
-      return isYes === false ? say`a pre-vote rejection` : say`a pre-vote`;
+      return say`a pre-vote${voteSuffix(isYes)}`;
     case "handover":
       return say`a leadership transfer request`;
     case "snapshot":
       return isAnswer ? say`a snapshot response` : say`a snapshot chunk`;
     case "append":
-      return isAnswer ? appendAnswer(event, isYes) : appendContents(event, isQuiet);
+      return isAnswer ? appendAnswer(event, { isYes, isGuess }) : appendContents(event, isQuiet);
     case "read":
       return isAnswer ? say`the confirmation of a read` : say`a request to confirm a read`;
     default:
       return say`${code(event.message)}`;
   }
+}
+
+function voteSuffix(isYes: boolean | undefined): string {
+  if (isYes === undefined) return " response";
+  return isYes ? "" : " rejection";
 }
 
 function appendContents({ summary = "", body }: SendEvent, isQuiet: boolean): Phrase {
@@ -42,10 +47,13 @@ function appendContents({ summary = "", body }: SendEvent, isQuiet: boolean): Ph
   return isQuiet ? say`a heartbeat` : say`an append without entries`;
 }
 
-function appendAnswer({ summary = "" }: SendEvent, isYes: boolean | undefined): Phrase {
+function appendAnswer(
+  { summary = "" }: SendEvent,
+  { isYes, isGuess }: Pick<MessageMeaning, "isYes" | "isGuess">,
+): Phrase {
   const { index } = /^holds up to (?<index>\d+)/.exec(summary)?.groups ?? {};
   if (index !== undefined) return say`an acknowledgement of the entries up to ${index}`;
-  return isYes === false ? say`a rejection (log mismatch)` : say`a response`;
+  return isYes === false ? say`a rejection (${isGuess ? "a guess" : "log mismatch"})` : say`a response`;
 }
 
 /** The contents of a message between a client and a replica; undefined for other messages. */

@@ -78,3 +78,8 @@ export function entryNames(entries: readonly TraceEntry[]): Phrase {
   }
   return entries.length === 1 ? entryName(first) : say`${entryName(first)} and ${entries.length - 1} more`;
 }
+
+/** The suffix of a statement that may rely on the guessed meaning of a message. */
+export function guessSuffix(isGuess: boolean | undefined): string {
+  return isGuess ? " (a guess)" : "";
+}

@@ -5,7 +5,7 @@ import { votersOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { becomesLeader, changesRole, type RoleTransition } from "../recording/role-transitions.ts";
 import { type Phrase, say, strong } from "../text/phrase.ts";
-import { durationText, listText } from "../text/words.ts";
+import { durationText, guessSuffix, listText } from "../text/words.ts";
 import { type Arrival, type Election, electionOf } from "./election.ts";
 import { leadershipEndBefore, leadershipEndOf } from "./leadership-end.ts";
 import type { Explanation, ExplanationStep } from "./question.ts";
@@ -139,7 +139,9 @@ function voteStep(
     return { event, at, text: say`it claims to be the leader; no message was recognized as a vote for it${inTerm}` };
   // A leader that removes itself from the cluster has no vote of its own.
   const [ownVotes, suffix] = voters.includes(replica) ? [1, ", including its own"] : [0, ""];
-  const text: Phrase = say`${strong(`${listText(others)} voted for it`)}: ${others.length + ownVotes} of ${voters.length} votes${suffix}`;
+  const sends = votes.flatMap(({ row }) => recording.sendOf(row) ?? []);
+  const isGuess = sends.some((send) => recording.meaningOf(send).isGuess);
+  const text: Phrase = say`${strong(`${listText(others)} voted for it`)}: ${others.length + ownVotes} of ${voters.length} votes${suffix}${guessSuffix(isGuess)}`;
   return { event, at, text, messages: rowsOf(votes), rule: "Raft §5.2" };
 }
 
