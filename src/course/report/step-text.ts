@@ -106,10 +106,15 @@ function adviceSections(result: CompletedStep, earlier: readonly StepResult[]): 
     const problem = attempt.outcome === "exited" ? "the cause of the exit" : "the invalid message";
     return [["verdict", `The step could not finish. Fix ${problem} first.`]];
   }
-  if (attempt.otherAdvice !== undefined) return [["next", attempt.otherAdvice]];
+  const next = attempt.otherAdvice === undefined ? [] : [["next", attempt.otherAdvice] as const];
+  if (next.length > 0 && (attempt.proof !== undefined || attempt.reachedTest)) return next;
   const cautions = earlierStepCautions(result, earlier);
   if (!failedAfterSetup(attempt))
-    return [["verdict", "The replicas failed before the scenario could be set up. Fix that first."], ...cautions];
+    return [
+      ["verdict", "The replicas failed before the scenario could be set up. Fix that first."],
+      ...next,
+      ...cautions,
+    ];
   return [
     ["rule", rule],
     ["next", adviceForAttempt(result, attempt)],

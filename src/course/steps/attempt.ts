@@ -30,7 +30,7 @@ export interface Attempt {
   readonly hasInvalidMessage?: boolean;
   /** What the trace proves about a failure, beyond what was observed. */
   readonly proof?: string;
-  /** Replaces the step's rule and advice, because the trace refutes them or proves another mistake. */
+  /** Replaces the step's rule and advice, because the trace refutes them or points to another mistake. */
   readonly otherAdvice?: string;
   /** Observations that don't change the outcome. */
   readonly notes: readonly string[];

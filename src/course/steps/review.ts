@@ -17,7 +17,9 @@ import {
 } from "../../lab/explain/index.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import { type Attempt, failedAfterSetup } from "./attempt.ts";
+import { reElect } from "./catalogue/elections.ts";
 import { STEPS } from "./catalogue/index.ts";
+import { NO_AGREED_LEADER } from "./staging/leaders.ts";
 import { type Step, withholdsAdvice } from "./step.ts";
 
 /** The steps up to this one let a leader answer from its own map, without a log. */
@@ -29,6 +31,8 @@ const NO_REPLIES_ADVICE =
   "Your replicas already start elections. Log every incoming message, to check that a vote request reaches its " +
   "handler, and that the handler sends a reply. In the course's protocol, each datagram is one complete message, " +
   "and need not end with a newline.";
+
+const SETUP_ELECTION_ADVICE = `An election appears to have failed; the steps \`elect\` and \`re-elect\` test elections. ${reElect.advice}`;
 
 const EVENTS_PER_YIELD = 2000;
 
@@ -54,13 +58,20 @@ function applyEvidence(step: Step, original: Attempt, evidence: StepEvidence): A
   }
   if (attempt.outcome === "stuck" && evidence.noReplies !== undefined)
     return { ...attempt, proof: evidence.noReplies.text, otherAdvice: NO_REPLIES_ADVICE };
+  if (lacksLeaderInSetup(attempt, evidence)) return { ...attempt, otherAdvice: SETUP_ELECTION_ADVICE };
   const counterEvidence = failedAfterSetup(attempt) ? findCounterEvidence(step, attempt, evidence) : undefined;
   if (counterEvidence === undefined) return attempt;
   const possibleCauses = counterEvidence.fitting
     .map(mistakeOf)
     .map(({ mistake, check }) => `Possible: ${mistake}. To check, ${check}.`);
-  const otherAdvice = ["A violation of this step's rule would not explain this trace.", ...possibleCauses].join("\n");
+  const subject = counterEvidence.reliesOnGuessedFields ? "If the guess is right, a violation" : "A violation";
+  const otherAdvice = [`${subject} of this step's rule would not explain this trace.`, ...possibleCauses].join("\n");
   return { ...attempt, proof: counterEvidence.text, otherAdvice };
+}
+
+/** Whether the setup timed out while it waited for a leader, or for a request that had no leader to serve it. */
+function lacksLeaderInSetup({ outcome, reachedTest, observed = "" }: Attempt, evidence: StepEvidence): boolean {
+  return outcome === "stuck" && !reachedTest && (evidence.endsLeaderless || observed.startsWith(NO_AGREED_LEADER));
 }
 
 /** Adds a crashed replica's stderr, and a note if the error itself points to the mistake that the step tests. */

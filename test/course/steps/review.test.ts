@@ -6,9 +6,11 @@ import { runEventOf } from "../../../src/course/runner/index.ts";
 import { assume, failAsStuck } from "../../../src/course/steps/attempt.ts";
 import type { Cluster } from "../../../src/course/steps/cluster.ts";
 import type { Step } from "../../../src/course/steps/index.ts";
+import { awaitLeader } from "../../../src/course/steps/staging/leaders.ts";
 import { put } from "../../../src/course/steps/staging/requests.ts";
 import { startElected, startServing } from "../../../src/course/steps/staging/start.ts";
 import { plainText, Recording, story } from "../../../src/lab/explain/index.ts";
+import { DIALECTS, type DialectName } from "../planted/dialects.ts";
 import { planted, type Replicas, runStep, stepNamed } from "./virtual-steps.ts";
 
 function failure(step: Step, replicas: Replicas) {
@@ -155,3 +157,22 @@ test("the explanation of a late-append failure shows the lost put and the duplic
     [event],
   );
 });
+
+test("a step says that it guessed which AppendEntries replies are confirmations", () => {
+  const { text } = failure(stepNamed("shorter-log"), planted("wordy", "only-leader-applies"));
+  assert.match(text, /^trace: .*had confirmed.*This explanation is a guess.* next: If the guess is right/);
+});
+
+for (const dialect of Object.keys(DIALECTS) as DialectName[]) {
+  test(`${dialect}: a failed setup gets advice on elections only if it lacked a leader`, () => {
+    for (const wait of [awaitLeader, put]) {
+      function* run(cluster: Cluster) {
+        cluster.kill((yield* startElected(cluster)).leader);
+        yield* wait(cluster);
+      }
+      const { text } = failure({ ...stepNamed("late-vote"), run }, planted(dialect, "keeps-vote-in-new-term"));
+      assert.match(text, /before the scenario could be set up.* next: .*Clear votedFor whenever the term increases/);
+    }
+    assert.doesNotMatch(failure(stepNamed("survive"), planted(dialect, "never-answers-puts")).text, /next:/);
+  });
+}

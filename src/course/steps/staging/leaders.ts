@@ -15,6 +15,9 @@ const SLOW_POLL_MS = 300;
 
 const LISTED_TYPES_MAX = 5;
 
+/** The start of the observation with which `awaitLeader` fails. */
+export const NO_AGREED_LEADER = "The replicas did not agree on a leader";
+
 /** Waits until all replicas in `among` report the same one of them as the leader in new messages, and returns it. */
 export function* awaitLeader(cluster: Cluster, among: Group = cluster.running): Script<CourseAddress> {
   const { traffic } = cluster;
@@ -34,7 +37,7 @@ export function* awaitLeader(cluster: Cluster, among: Group = cluster.running): 
   ];
   const types = describeTypes(typesBefore, traffic.messagesByType(among));
   return failAsStuck(
-    `The replicas did not agree on a leader within ${durationText(cluster.timeoutMs)}: ` +
+    `${NO_AGREED_LEADER} within ${durationText(cluster.timeoutMs)}: ` +
       `${names.map(([name, ids]) => `${listText(ids)} ${name}`).join("; ")}. ` +
       `They sent ${count(messages(...among), "message")} to other replicas in that time${types}.`,
   );

@@ -18,7 +18,7 @@ export interface Roles {
 export const HELLO_TIMEOUT_MS = 30_000;
 
 /** The course's clients begin after this time, so a replica may expect no request before its first election. */
-const START_WAIT_MS = 5000;
+export const START_WAIT_MS = 5000;
 
 /** The longest wait for heartbeats, which an idle leader need not send. */
 const SETTLE_MS = 2500;
