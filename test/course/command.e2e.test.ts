@@ -164,6 +164,13 @@ test("course run streams replica output, and then prints the summary in the orig
   assert.match(stdout, /\n## Correctness Checks\nAll correctness tests passed\n\n## Performance Tests\n/);
 });
 
+test("course run --silence warns if the run was stopped at max_packets", async () => {
+  const limited = path.join(directory, "limited.json");
+  writeFileSync(limited, configText({ max_packets: 20 }));
+  const { stderr } = await run(["run", "-s", limited, "-r", faulty("noisy")], directory);
+  assert.match(stderr, /^warning: packet storm: the run was stopped at the limit of max_packets = 20 /);
+});
+
 test("Ctrl-C kills all replicas, even those that ignore SIGTERM", async () => {
   const out = path.join(directory, "interrupted");
   const replica = `--replica=${faulty("ignores-sigterm")}`;

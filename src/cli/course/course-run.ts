@@ -69,6 +69,9 @@ async function run(
     const text = isAll
       ? formatOriginalRow(printableResult, { config, colors })
       : formatOriginalRun(printableResult, { colors });
+    // A run that stops at the limit can still pass. Warn first, because scripts read the tiers from the last lines.
+    const storm = printableResult.verdicts.find(({ code }) => code === "packet-storm");
+    if (storm !== undefined) writeStderr(`warning: ${storm.text}\n`);
     writeStdout(`${text}\n`, { colors });
     const remarks = formatOriginalRemarks(printableResult);
     if (remarks !== "" && process.stderr.isTTY) writeStderr(`${remarks}\n`);
