@@ -2,7 +2,7 @@
 import { randomInt } from "node:crypto";
 import path from "node:path";
 import { Command } from "commander";
-import { COMMAND_HELP, type CommandResult, ProcessShell } from "../../course/shell/index.ts";
+import { COMMAND_HELP, type CommandResult, isRetriedRequest, ProcessShell } from "../../course/shell/index.ts";
 import { writeStderr, writeStdout } from "../../platform/terminal/index.ts";
 import { integer } from "../flags.ts";
 import { manualPage, packageVersion } from "../package.ts";
@@ -58,7 +58,7 @@ async function run({ replica, replicas, timeout, out }: ShellFlags): Promise<voi
     timeoutMs: timeout * 1000,
     producer: `keelson ${packageVersion()}`,
     onProblem(text, severity) {
-      input.printAbovePrompt(text);
+      input.printAbovePrompt(() => writeStderr(`${text}\n`));
       if (severity === "failure") noteFailure();
     },
   });
@@ -66,23 +66,33 @@ async function run({ replica, replicas, timeout, out }: ShellFlags): Promise<voi
   writeStderr(`Starting ${command.text}, with logs in ${directory}. Type help to list the commands.\n`);
   const started = await shell.start();
   try {
+    if (started.status === "ok") return await runCommands(shell, input, announce(shell, started));
     print(started);
-    if (started.status === "ok") await runCommands(shell, input);
-    else process.exitCode = 1;
+    process.exitCode = 1;
   } finally {
     await shell.stop();
   }
 }
 
-async function runCommands(shell: ProcessShell, input: ShellInput): Promise<void> {
+/** Prints the first line. A script cannot react to a missing leader, so it waits for even a slow first election. */
+async function announce(shell: ProcessShell, started: CommandResult): Promise<void> {
+  const late = process.stdin.isTTY ? undefined : shell.lateElection();
+  print(late === undefined ? started : await late);
+}
+
+async function runCommands(shell: ProcessShell, input: ShellInput, announced: Promise<void>): Promise<void> {
   for await (const line of input.lines()) {
     const isBlankOrComment = /^\s*(?:#|$)/.test(line);
     if (isBlankOrComment) continue;
+    // The replicas may need this request to start their first election.
+    if (!isRetriedRequest(line)) await announced;
     const result = await shell.execute(line);
+    await announced;
     if (result.status === "quit") return;
     if (result.status === "failed") noteFailure();
-    print(result);
+    input.printAbovePrompt(() => print(result));
   }
+  await announced;
 }
 
 function print({ status, text }: CommandResult): void {

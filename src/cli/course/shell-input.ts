@@ -1,13 +1,13 @@
 // The input of `keelson course shell`: a prompt with line editing on a terminal, and otherwise plain lines.
-import { clearLine, createInterface, cursorTo, type Interface } from "node:readline";
+import { clearScreenDown, createInterface, cursorTo, type Interface, moveCursor } from "node:readline";
 import { InputError, textLines } from "../../platform/input/index.ts";
-import { writeStderr } from "../../platform/terminal/index.ts";
 import { ConfigError } from "../flags.ts";
 
 /** Reads commands from standard input. */
 export class ShellInput {
-  /** The line editor, while it shows the prompt. */
-  #prompting: Interface | undefined;
+  /** The line editor, while it is open. It also echoes text that is pasted or typed while a command runs. */
+  #editor: Interface | undefined;
+  #isPrompting = false;
 
   /** Yields lines until the input ends. Throws ConfigError if piped input is not text. */
   async *lines(): AsyncGenerator<string, void> {
@@ -21,28 +21,39 @@ export class ShellInput {
     }
   }
 
-  /** Prints a message to stderr without disturbing the line that the user is typing. */
-  printAbovePrompt(text: string): void {
-    if (this.#prompting?.terminal) {
-      cursorTo(promptStream(), 0);
-      clearLine(promptStream(), 0);
+  /** Calls `print`, which must write whole lines, without disturbing the line that the user is typing. */
+  printAbovePrompt(print: () => void): void {
+    const editor = this.#editor;
+    if (editor === undefined) return print();
+    const stream = promptStream();
+    const isTyping = this.#isPrompting || editor.line !== "";
+    if (editor.terminal && process.env["TERM"] !== "dumb") {
+      // A long line wraps. After a redraw, the editor knows the cursor's row, and moves up that far for the next redraw.
+      const { rows } = editor.getCursorPos();
+      if (rows > 0) editor.prompt(true);
+      moveCursor(stream, 0, -rows);
+      cursorTo(stream, 0);
+      clearScreenDown(stream);
+      print();
+      stream.write("\n".repeat(rows));
+    } else {
+      if (isTyping) stream.write("\n");
+      print();
     }
-    writeStderr(`${text}\n`);
-    this.#prompting?.prompt(true);
+    if (isTyping) editor.prompt(true);
   }
 
   async *#typedLines(): AsyncGenerator<string, void> {
     const editor = createInterface({ input: process.stdin, output: promptStream(), historySize: 500 });
-    let isClosed = false;
+    this.#editor = editor;
     const prompt = () => {
-      if (isClosed) return;
-      this.#prompting = editor;
+      if (this.#editor === undefined) return;
+      this.#isPrompting = true;
       editor.prompt(true);
     };
     editor.on("close", () => {
-      isClosed = true;
-      if (this.#prompting !== undefined) promptStream().write("\n");
-      this.#prompting = undefined;
+      this.#editor = undefined;
+      if (this.#isPrompting) promptStream().write("\n");
     });
     // In raw mode, Ctrl-C arrives as a key instead of a signal.
     editor.on("SIGINT", () => {
@@ -54,7 +65,7 @@ export class ShellInput {
     try {
       prompt();
       for await (const line of editor) {
-        this.#prompting = undefined;
+        this.#isPrompting = false;
         yield line;
         prompt();
       }

@@ -14,6 +14,7 @@ export {
   formatOriginalRemarks,
   formatOriginalRow,
   formatOriginalRun,
+  formatTimedLine,
 } from "./original.ts";
 export { asCourseReport, mergeRuns, ShardRuns } from "./shard-report.ts";
 export { checklistLine, explanationLines, formatTotals, progressLine, untestedLines } from "./step-text.ts";

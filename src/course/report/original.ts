@@ -11,12 +11,16 @@ import type { TableOptions } from "./tables.ts";
 
 /** The line for a replica's output or for an event of the runner; undefined for all other events. */
 export function formatOriginalLine(event: TraceEvent): string | undefined {
-  const time = (event.at / 1000).toFixed(4);
-  if (event.type === "replica-output") return `[${time}  Replica ${event.replica}]: ${escapeControls(event.text)}`;
+  if (event.type === "replica-output") return formatTimedLine(`Replica ${event.replica}`, event);
   const entry = event.type === "run" ? undefined : logEventOf(event);
   if (entry === undefined) return undefined;
   const words = [entry.type, entry.about?.replica, entry.text].filter((word) => word !== undefined && word !== "");
-  return `[${time}  Simulator]: ${escapeControls(words.join(" "))}`;
+  return formatTimedLine("Simulator", { at: event.at, text: words.join(" ") });
+}
+
+/** Formats a line such as "[5.0322  Replica 0004]: text". `at` is in ms. */
+export function formatTimedLine(source: string, { at, text }: { readonly at: number; readonly text: string }): string {
+  return `[${(at / 1000).toFixed(4)}  ${source}]: ${escapeControls(text)}`;
 }
 
 /** Formats one run's statistics and checks, followed by its tiers if it passed, or its diagnosis if it failed. */

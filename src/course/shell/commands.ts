@@ -3,7 +3,7 @@ import { didYouMean, encodeText, similarNames } from "../../base/index.ts";
 import { count, durationText, listText } from "../../lab/explain/index.ts";
 import { type CourseAddress, NO_LEADER } from "../protocol.ts";
 import type { Script } from "../steps/attempt.ts";
-import { HELLO_TIMEOUT_MS } from "../steps/staging/start.ts";
+import { HELLO_TIMEOUT_MS, START_WAIT_MS } from "../steps/staging/start.ts";
 import { REACTION_MS, ROUND_TRIP_MS } from "../steps/staging/times.ts";
 import { requestOnce, requestUntilOk } from "./requests.ts";
 import type { Operation } from "./shell-client.ts";
@@ -33,20 +33,53 @@ const COMMANDS = [
   { name: "quit", args: "", min: 0, max: 0, help: "stop the replicas and exit" },
 ] as const;
 
+/** Commands of other key-value stores, for which the most similar name would be the wrong suggestion. */
+const SUGGESTIONS = new Map([
+  ["set", ["put"]],
+  ["write", ["put"]],
+  ["read", ["get"]],
+]);
+
 /** The output of `help`. */
 export const COMMAND_HELP = [
   ...COMMANDS.map(({ name, args, help }) => `  ${`${name} ${args}`.padEnd(21)}${help}`),
   "",
   "An ID is a replica such as 0003, or the word leader. With @ID, a request goes only",
   "to that replica and does not follow redirects. Quote text that contains spaces.",
+  `There are no backslash escapes, so use single quotes around JSON: put k '{"a": 1}'`,
 ].join("\n");
 
-/** Waits for the replicas to start and to elect a leader. Fails only if no replica has started. */
+/**
+ * Waits for the replicas to start and to elect a leader. Many replicas reveal a leader only after a request, so the
+ * wait for a leader is no longer than that of the course's clients. Fails only if no replica has started.
+ */
 export function* awaitCluster(world: ShellWorld): Script<CommandResult> {
   const { fleet } = world;
   yield* world.until(() => fleet.listening().length === fleet.running().length, HELLO_TIMEOUT_MS);
+  world.beginStartup();
+  return yield* awaitFirstLeader(world, Math.min(START_WAIT_MS, world.timeoutMs));
+}
+
+/** Continues the wait of `awaitCluster` until the full timeout. */
+export function awaitLateElection(world: ShellWorld): Script<CommandResult> {
+  return awaitFirstLeader(world, world.startupMsLeft);
+}
+
+/** Whether a line is a request without `@ID`, which is retried until there is a leader. */
+export function isRetriedRequest(line: string): boolean {
+  try {
+    const { name, args } = parse(line);
+    return (name === "put" && args.length === 2) || (name === "get" && args.length === 1);
+  } catch (error) {
+    if (!(error instanceof CommandError)) throw error;
+    return false;
+  }
+}
+
+function* awaitFirstLeader(world: ShellWorld, timeoutMs: number): Script<CommandResult> {
+  const { fleet } = world;
   const { length } = fleet.listening();
-  if (length > 0) yield* awaitLeader(world);
+  if (length > 0) yield* awaitLeader(world, timeoutMs);
   if (fleet.running().length === 0) return { status: "failed", text: "all replicas have crashed" };
   if (length === 0) return { status: "failed", text: `no replica sent hello within ${durationText(HELLO_TIMEOUT_MS)}` };
   yield* world.until(() => fleet.running().every((id) => world.namedLeaders.get(id) === world.leader), REACTION_MS);
@@ -73,10 +106,12 @@ interface Command<Name = (typeof COMMANDS)[number]["name"]> {
 
 function parse(line: string): Command {
   const [word = "", ...args] = (line.match(/(?:"[^"]*"|'[^']*')(?!\S)|\S+/g) ?? []).map(unquoted);
-  const command = COMMANDS.find(({ name }) => name === (word === "exit" ? "quit" : word.toLowerCase()));
+  const lowercase = word.toLowerCase();
+  const command = COMMANDS.find(({ name }) => name === (lowercase === "exit" ? "quit" : lowercase));
   if (command === undefined) {
     const names = COMMANDS.map(({ name }) => name);
-    const hint = didYouMean(similarNames(word, names)) || `; the commands are ${listText(names)}`;
+    const hint =
+      didYouMean(SUGGESTIONS.get(lowercase) ?? similarNames(word, names)) || `; the commands are ${listText(names)}`;
     throw new CommandError(`unknown command "${word}"${hint}`);
   }
   const { name, min, max } = command;
@@ -118,7 +153,7 @@ function* dispatch(
       return "healed the network";
     case "log":
       if (args.length > 0 && !/^[1-9]\d*$/.test(first)) throw new CommandError("usage: log [LINES], such as log 50");
-      return log.slice(-Number(args[0] ?? LOG_LINES)).join("\n");
+      return log.slice(-Number(args[0] ?? LOG_LINES)).join("\n") || "the log is empty";
     case "help":
       return COMMAND_HELP;
   }
@@ -160,7 +195,7 @@ function* runningReplica(world: ShellWorld, word: string): Script<CourseAddress>
 
 function* replicaNamed(world: ShellWorld, word: string): Script<CourseAddress> {
   if (word.toLowerCase() === "leader") {
-    yield* awaitLeader(world);
+    yield* awaitLeader(world, world.timeoutMs + world.startupMsLeft);
     if (world.leader === NO_LEADER) throw new CommandError("there is no leader; use status to list the replicas");
     return world.leader;
   }
@@ -170,8 +205,8 @@ function* replicaNamed(world: ShellWorld, word: string): Script<CourseAddress> {
   throw new CommandError(`there is no replica "${word}"; use leader, or an ID from ${ids[0]} to ${ids.at(-1)}`);
 }
 
-function* awaitLeader(world: ShellWorld): Script {
-  yield* world.until(() => world.leader !== NO_LEADER || !world.isMajority(world.fleet.running()));
+function* awaitLeader(world: ShellWorld, timeoutMs: number): Script {
+  yield* world.until(() => world.leader !== NO_LEADER || !world.isMajority(world.fleet.running()), timeoutMs);
 }
 
 function summary({ fleet, leader }: ShellWorld): string {

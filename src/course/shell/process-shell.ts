@@ -1,14 +1,14 @@
 // Runs the shell on real replica processes, and keeps their latest output.
 import { textWithStderr } from "../../lab/explain/index.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
-import { formatLogLine, type LogLine, logEventOf, toLogLine } from "../log/index.ts";
 import type { CourseAddress } from "../protocol.ts";
+import { formatOriginalLine, formatTimedLine } from "../report/index.ts";
 import { ProcessHost, type ProcessHostOptions } from "../runner/processes/process-host.ts";
 import { runEventOf } from "../runner/run-event.ts";
 import type { VerdictOccurrence } from "../runner/world/verdicts.ts";
 import type { Script } from "../steps/attempt.ts";
-import { awaitCluster, runCommand } from "./commands.ts";
-import { type CommandResult, ShellWorld, type ShellWorldOptions } from "./shell-world.ts";
+import { awaitCluster, awaitLateElection, runCommand } from "./commands.ts";
+import { type CommandResult, SHELL_TOPIC, ShellWorld, type ShellWorldOptions } from "./shell-world.ts";
 
 /** The options of a ProcessShell. */
 export interface ProcessShellOptions
@@ -41,13 +41,22 @@ export class ProcessShell {
     );
   }
 
-  /** Starts the replicas, and waits for their first election. Rejects with RunDirectoryError. */
+  /** Starts the replicas, and waits a few seconds for their first election. Rejects with RunDirectoryError. */
   async start(): Promise<CommandResult> {
     const { replicas, seed, producer } = this.#options;
     const started = this.#run(awaitCluster(this.#host.world));
     this.#running = this.#host.run(runEventOf({ name: "shell", replicas }, { seed, producer }));
     await Promise.race([started, this.#running]);
     return started;
+  }
+
+  /**
+   * If `start` stopped waiting for a leader early, waits for the rest of the timeout and describes the cluster again.
+   * Otherwise returns undefined. A command may run meanwhile.
+   */
+  lateElection(): Promise<CommandResult> | undefined {
+    const { world } = this.#host;
+    return world.startupMsLeft > 0 ? this.#run(awaitLateElection(world)) : undefined;
   }
 
   /** Runs one line of input, which must not be blank. */
@@ -68,25 +77,12 @@ export class ProcessShell {
   }
 
   #observe(event: TraceEvent): void {
-    if (event.type === "replica-output") {
-      const { at, replica, stream, text } = event;
-      this.#addToLog({
-        at,
-        replica,
-        role: this.#host.roleOf(replica),
-        source: stream === "stderr" ? "err" : "out",
-        text,
-      });
-      if (stream === "stderr" && text.trim() !== "")
-        this.#stderr.set(replica, [...(this.#stderr.get(replica) ?? []), text].slice(-STDERR_LINES_KEPT));
-    } else if (event.type !== "state") {
-      const logged = logEventOf(event);
-      if (logged !== undefined) this.#addToLog(toLogLine(logged));
+    if (event.type === "replica-output" && event.stream === "stderr" && event.text.trim() !== "") {
+      const { replica, text } = event;
+      this.#stderr.set(replica, [...(this.#stderr.get(replica) ?? []), text].slice(-STDERR_LINES_KEPT));
     }
-  }
-
-  #addToLog(line: LogLine): void {
-    this.#log.push(formatLogLine(line));
+    const line = logLineOf(event);
+    if (line !== undefined) this.#log.push(line);
     if (this.#log.length > LOG_LINES_KEPT) this.#log.shift();
   }
 
@@ -95,4 +91,10 @@ export class ProcessShell {
     const problem = { text: `${replica} ${text}`, stderr: this.#stderr.get(replica) };
     this.#options.onProblem(textWithStderr(problem), severity);
   }
+}
+
+/** Formats an event as `./run` does. Returns undefined if the log omits the event. */
+function logLineOf(event: TraceEvent): string | undefined {
+  if (event.type === "annotation" && event.topic === SHELL_TOPIC) return formatTimedLine("Shell", event);
+  return event.type === "state" ? undefined : formatOriginalLine(event);
 }

@@ -24,8 +24,9 @@ export function* requestOnce(world: ShellWorld, operation: Operation, to: Course
 /** Retries a request until it succeeds, and describes its success. Throws CommandError after the timeout. */
 export function* requestUntilOk(world: ShellWorld, operation: Operation): Script<string> {
   const elapsedMs = world.clock.stopwatch();
+  const timeoutMs = world.timeoutMs + world.startupMsLeft;
   const sent: SentRequest[] = [];
-  const isOver = () => sent.some(isOk) || elapsedMs() >= world.timeoutMs;
+  const isOver = () => sent.some(isOk) || elapsedMs() >= timeoutMs;
   while (!isOver()) {
     const to = nextTarget(world, sent.at(-1));
     if (to === undefined) break;
@@ -35,7 +36,7 @@ export function* requestUntilOk(world: ShellWorld, operation: Operation): Script
     const isSettled = () => isOver() || request.answer !== undefined || !world.fleet.isRunning(to);
     // Each copy of a put may take effect, so an unanswered put is retried only if there is a better place to send it.
     const canRetry = () => targetsOf(world).includes(world.leader) && (world.leader !== to || world.leader !== leader);
-    if (operation.type === "put") yield* world.until(() => isSettled() || canRetry());
+    if (operation.type === "put") yield* world.until(() => isSettled() || canRetry(), timeoutMs);
     yield* world.until(isSettled, SILENCE_MS);
     if (sent.length > 1) yield* world.until(isOver, BACKOFF_MS);
   }
@@ -73,8 +74,9 @@ function isOk({ answer }: SentRequest): boolean {
 
 function successText(served: SentRequest, sent: readonly SentRequest[]): string {
   const previous = sent[sent.indexOf(served) - 1];
-  const isRedirected = previous?.answer?.type === "redirect" && previous.answer.leader === served.to;
-  const route = isRedirected ? responseText(previous) : `from ${served.to}`;
+  const responder = served.answer?.src;
+  const isRedirected = previous?.answer?.type === "redirect" && previous.answer.leader === responder;
+  const route = isRedirected ? responseText(previous) : `from ${responder}`;
   if (served.type === "get") return `${served.answer?.value || '""'} (${route})`;
   const silent = new Set(sent.filter(({ answer }) => answer === undefined).map(({ to }) => to));
   if (silent.size === 0) return `ok (${route})`;
@@ -83,7 +85,8 @@ function successText(served: SentRequest, sent: readonly SentRequest[]): string 
 
 function responseText({ to, answer }: SentRequest): string {
   if (answer === undefined) return `${to} sent no valid response`;
-  return answer.type === "redirect" ? `${to} redirected to ${answer.leader}` : `${to} responded with "${answer.type}"`;
+  const { src, type, leader } = answer;
+  return type === "redirect" ? `${src} redirected to ${leader}` : `${src} responded with "${type}"`;
 }
 
 /** The error for a timeout. A put is indeterminate, because any leader that received it may have logged it. */

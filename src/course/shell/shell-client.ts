@@ -12,7 +12,7 @@ export interface SentRequest {
   readonly type: Operation["type"];
   readonly to: CourseAddress;
   readonly client: CourseAddress;
-  /** The first valid response, once it has arrived. */
+  /** The first valid response, once it has arrived. Its `src` differs from `to` if the request was forwarded. */
   answer: AnswerDatagram | undefined;
 }
 

@@ -13,6 +13,9 @@ import { StepClock, TICK_MS } from "../steps/step-clock.ts";
 import { Traffic } from "../steps/traffic.ts";
 import { ShellClient } from "./shell-client.ts";
 
+/** The topic of the annotations that the shell adds to the trace. */
+export const SHELL_TOPIC = "shell";
+
 /** The outcome of a command, and the text to print. */
 export interface CommandResult {
   readonly status: "ok" | "failed" | "quit";
@@ -33,7 +36,7 @@ export interface ShellWorldOptions extends Pick<WorldObservers, "observe"> {
   readonly onProblem: (problem: Pick<VerdictOccurrence, "severity" | "replica" | "text">) => void;
 }
 
-/** Relays the replicas' messages, and runs one command at a time. */
+/** Relays the replicas' messages, and runs the commands. */
 export class ShellWorld<Packet = unknown> implements HostedWorld<Packet> {
   readonly fleet: Fleet<Packet>;
   readonly counts = new Counts();
@@ -49,7 +52,10 @@ export class ShellWorld<Packet = unknown> implements HostedWorld<Packet> {
   /** The replicas with an invalid message since the last command began. Only the first such message is reported. */
   readonly #offenders = new Set<CourseAddress>();
   #sides: readonly (readonly CourseAddress[])[];
-  #command: { readonly script: Script<CommandResult>; readonly done: (result: CommandResult) => void } | undefined;
+  /** The running scripts, with the callbacks for their results. */
+  readonly #scripts = new Map<Script<CommandResult>, (result: CommandResult) => void>();
+  /** Measures the wait for the first leader. Undefined once a leader has been seen. */
+  #startupElapsedMs: (() => number) | undefined;
   #nextTick = 0;
   #isFinishing = false;
 
@@ -80,6 +86,16 @@ export class ShellWorld<Packet = unknown> implements HostedWorld<Packet> {
     return this.#sides;
   }
 
+  /** Starts the timeout of the first election. */
+  beginStartup(): void {
+    this.#startupElapsedMs = this.clock.stopwatch();
+  }
+
+  /** The time that remains for the first election, or 0 if it is over. A command's timeout is extended by this time. */
+  get startupMsLeft(): number {
+    return Math.max(0, this.timeoutMs - (this.#startupElapsedMs?.() ?? this.timeoutMs));
+  }
+
   isMajority(ids: readonly CourseAddress[]): boolean {
     return ids.length > this.fleet.ids.length / 2;
   }
@@ -102,13 +118,13 @@ export class ShellWorld<Packet = unknown> implements HostedWorld<Packet> {
 
   /** Adds a line to the merged log. */
   annotate(text: string): void {
-    this.#options.observe?.({ type: "annotation", at: this.clock.now, text });
+    this.#options.observe?.({ type: "annotation", at: this.clock.now, topic: SHELL_TOPIC, text });
   }
 
-  /** Starts a command at the next event, and calls `done` with its result. The previous command must be complete. */
+  /** Starts a script at the next event, and calls `done` with its result. */
   run(script: Script<CommandResult>, done: (result: CommandResult) => void): void {
     this.#offenders.clear();
-    this.#command = { script, done };
+    this.#scripts.set(script, done);
   }
 
   /** Waits until `condition` holds, and returns false after the timeout. */
@@ -156,12 +172,13 @@ export class ShellWorld<Packet = unknown> implements HostedWorld<Packet> {
 
   #resume(now: number): void {
     this.clock.advanceTo(now);
-    if (this.#command === undefined) return;
-    const { script, done } = this.#command;
-    const step = script.next();
-    if (step.done !== true) return;
-    this.#command = undefined;
-    done(step.value);
+    for (const [script, done] of [...this.#scripts]) {
+      const step = script.next();
+      if (step.done !== true) continue;
+      this.#scripts.delete(script);
+      done(step.value);
+    }
+    if (this.#startupElapsedMs !== undefined && this.leader !== NO_LEADER) this.#startupElapsedMs = undefined;
   }
 
   #handle(from: CourseAddress, { parsed, packet, bytes, now }: ReceivedDatagram<Packet>): void {
@@ -172,7 +189,7 @@ export class ShellWorld<Packet = unknown> implements HostedWorld<Packet> {
         return this.#reject(from, parsed.reason);
       case "answer": {
         this.#noteLeader(from, parsed.message);
-        const violation = this.client.receive(parsed.message);
+        const violation = this.client.receive({ ...parsed.message, src: from });
         if (violation !== undefined) this.#reject(from, `it ${violation}`);
         return;
       }

@@ -65,6 +65,11 @@ test("a put that was dropped during an election is repeated, with a warning", ()
   assert.match(last, /^ok \(.*a copy sent to 000\d got no response, and may take effect too\)$/);
 });
 
+test("a request before the first election also gets the rest of that election's timeout", () => {
+  const { output } = session("put k v; put k v", planted("paper", "ignores-votes"));
+  assert.match(output, /^! .* within 2[45]\.\d s.*\n! .* within 15\.0 s/);
+});
+
 test("a repeated protocol violation is reported once per command", () => {
   const { last, problems } = session("put k v; get k", planted("paper", "omits-value"));
   assert.match(last, /^! get failed/);
@@ -74,6 +79,10 @@ test("a repeated protocol violation is reported once per command", () => {
 
 for (const [commands, expected] of [
   ["gte k", /^! unknown command "gte"; did you mean get\?$/],
+  ["SET k v", /^! unknown command "SET"; did you mean put\?$/],
+  ["EXIT", /^$/],
+  ["help", /no backslash escapes/],
+  [`put k '{"a": 1}'; get k`, /^\{"a": 1\} \(/],
   ["constructor", /^! unknown command "constructor"; the commands are put, .* and quit$/],
   ["put k", /^! usage: put KEY VALUE \[@ID\]$/],
   ["put k two words", /^! usage: .*quote a key or value/],

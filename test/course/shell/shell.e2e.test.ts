@@ -34,6 +34,12 @@ runpy.run_path(${JSON.stringify(PYTHON_REPLICA)}, run_name="__main__")`;
   return { cwd, words: [...SHELL, "--replicas=3", "--replica=python3 kv.py"], replicasExit };
 }
 
+/** The arguments for replicas whose leader appears after `delay`. Waiting for the whole timeout fails a test. */
+function lateLeader(delay: string): string[] {
+  const replica = `python3 "${path.join(ROOT, "test/course/replicas/late-leader.py")}" ${delay}`;
+  return ["course", "shell", "--timeout=600", "--replicas=3", `--replica=${replica}`];
+}
+
 describe("course shell", { concurrency: 4 }, () => {
   for (const replica of ["./3700kvstore", "node examples/replica/main.ts", "python3 test/course/replicas/raft.py"]) {
     test(`the README's commands work with ${replica}`, async () => {
@@ -46,9 +52,34 @@ describe("course shell", { concurrency: 4 }, () => {
       });
       assert.equal(status, 0, stdout + stderr);
       assert.match(stdout, /^5 replicas are running; the leader is 000\d\nok \(.*\nkilled 000\d\nblue \(/);
-      assert.match(stdout, /000\d dead +run kill\n/);
+      assert.match(stdout, / {2}Simulator\]: kill 000\d\n.*\[\d+\.\d{4} {2}Shell\]: > get colour\n/s);
     });
   }
+
+  for (const [delay, put] of [
+    ["request", "put k v"],
+    ["7", "put k v"],
+    ["7", "put k v @1"],
+  ] as const) {
+    test(`a piped ${put} succeeds with a late leader (${delay}), and results name the responder`, async () => {
+      const input = `${put}\nget k @0\n`;
+      const { status, stdout, stderr } = await runKeelson(lateLeader(delay), { cwd: temporaryDirectory(), input });
+      assert.equal(stdout, "3 replicas are running; the leader is 0002\nok (from 0002)\nv (from 0002)\n", stderr);
+      assert.equal(status, 0);
+    });
+  }
+
+  test("the prompt appears without a leader, and results are not joined to an unfinished pasted line", async () => {
+    const options = { cwd: temporaryDirectory(), env: { TERM: "xterm" } };
+    await using shell = new RunningProgram("python3", ["-c", ON_TERMINAL, KEELSON, ...lateLeader("request")], options);
+    await shell.prints(/no leader is known.*> /s);
+    shell.write("put k blue\rget k\rget other");
+    await shell.prints(/blue \(.*> get other/s);
+    const eraseLine = "\u001b[1G\u001b[0J";
+    for (const result of ["ok (", "blue ("]) assert.ok(shell.stdout.includes(eraseLine + result), shell.stdout);
+    shell.write("\rquit\r");
+    assert.equal(await shell.ended(), 0);
+  });
 
   test("a typo sets the exit status, later commands run, and quit does not wait for the end of the input", async () => {
     const { cwd, words, replicasExit } = project();

@@ -81,7 +81,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     const { directory, traceFile, lines, observe: notify, traced = () => {} } = options;
     this.#marker = runMarker(path.resolve(directory));
     claimRunDirectory(directory);
-    const roleOf = (id: CourseAddress): LogRole => this.roleOf(id);
+    const roleOf = (id: CourseAddress): LogRole => this.#roleOf(id);
     const recorder = wrapDirectoryErrors(
       () => new RunRecorder({ directory, traceFile, roleOf, notify, traced, lines }),
     );
@@ -348,7 +348,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   }
 
   /** Returns the role with which the log labels a replica's output. */
-  roleOf(replica: CourseAddress): LogRole {
+  #roleOf(replica: CourseAddress): LogRole {
     const { fleet, leader } = this.world;
     if (!fleet.isLiving(replica)) return "dead";
     if (fleet.isPaused(replica)) return "paused";
