@@ -11,6 +11,9 @@ import { CommandError, type CommandResult, type ShellWorld } from "./shell-world
 
 const LOG_LINES = 20;
 
+/** Some replicas time their first election for the start of the course's clients, so allow a second for it. */
+const FIRST_PROMPT_MS = START_WAIT_MS + 1000;
+
 /** A UDP datagram holds 65,507 bytes, including the request's other fields. */
 const OPERATION_BYTES_MAX = 65_400;
 
@@ -51,13 +54,13 @@ export const COMMAND_HELP = [
 
 /**
  * Waits for the replicas to start and to elect a leader. Many replicas reveal a leader only after a request, so the
- * wait for a leader is no longer than that of the course's clients. Fails only if no replica has started.
+ * wait for a leader is about as long as that of the course's clients. Fails only if no replica has started.
  */
 export function* awaitCluster(world: ShellWorld): Script<CommandResult> {
   const { fleet } = world;
   yield* world.until(() => fleet.listening().length === fleet.running().length, HELLO_TIMEOUT_MS);
   world.beginStartup();
-  return yield* awaitFirstLeader(world, Math.min(START_WAIT_MS, world.timeoutMs));
+  return yield* awaitFirstLeader(world, Math.min(FIRST_PROMPT_MS, world.timeoutMs));
 }
 
 /** Continues the wait of `awaitCluster` until the full timeout. */

@@ -67,7 +67,7 @@ test("a put that was dropped during an election is repeated, with a warning", ()
 
 test("a request before the first election also gets the rest of that election's timeout", () => {
   const { output } = session("put k v; put k v", planted("paper", "ignores-votes"));
-  assert.match(output, /^! .* within 2[45]\.\d s.*\n! .* within 15\.0 s/);
+  assert.match(output, /^! .* within 2[34]\.\d s.*\n! .* within 15\.0 s/);
 });
 
 test("a repeated protocol violation is reported once per command", () => {

@@ -58,8 +58,8 @@ describe("course shell", { concurrency: 4 }, () => {
 
   for (const [delay, put] of [
     ["request", "put k v"],
-    ["7", "put k v"],
-    ["7", "put k v @1"],
+    ["8", "put k v"],
+    ["8", "put k v @1"],
   ] as const) {
     test(`a piped ${put} succeeds with a late leader (${delay}), and results name the responder`, async () => {
       const input = `${put}\nget k @0\n`;
