@@ -1,7 +1,7 @@
 // Assertions for invariants. They stay enabled in production, because a replica that violates an invariant must stop.
 
 /** An invariant says what must be true, so without this prefix, a failure would read like a success. */
-const FAILURE_PREFIX = "invariant violated: ";
+export const ASSERTION_PREFIX = "invariant violated: ";
 
 /** Thrown when an invariant is violated. This indicates a bug in Keelson, not invalid input. */
 export class AssertionError extends Error {
@@ -10,12 +10,12 @@ export class AssertionError extends Error {
 
 /** Throws AssertionError unless `condition` holds. `invariant` says, in words, what must be true. */
 export function assert(condition: boolean, invariant: string): asserts condition {
-  if (!condition) throw new AssertionError(FAILURE_PREFIX + invariant);
+  if (!condition) throw new AssertionError(ASSERTION_PREFIX + invariant);
 }
 
 /** Returns the invariant that was passed to a failed `assert`, or the message of any other error. */
 export function invariantOf({ message }: Error): string {
-  return message.startsWith(FAILURE_PREFIX) ? message.slice(FAILURE_PREFIX.length) : message;
+  return message.startsWith(ASSERTION_PREFIX) ? message.slice(ASSERTION_PREFIX.length) : message;
 }
 
 /** Ends an exhaustive `switch`: compiles only when every member of the union has been handled. */

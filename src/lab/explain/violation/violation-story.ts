@@ -1,5 +1,6 @@
 // The story of a violation that the simulator or a replica reported.
 
+import { ASSERTION_PREFIX } from "../../../base/index.ts";
 import { findRule, type StoryKind } from "../../rules/index.ts";
 import type { TraceEvent, TraceNodeId, ViolationEvent } from "../../trace/index.ts";
 import { legalOrder } from "../legal-order.ts";
@@ -44,7 +45,8 @@ export function violationStory(
   const draft = specificStory(recording, broken) ?? chainStory(recording, broken);
   const toChange = draft.toChange ?? (words && say`${words.toChange}`);
   const order = rule?.isAboutAnswers ? legalOrder(recording) : undefined;
-  const reportedDetail = shortDetail(violation) === violation.rule ? undefined : say`${shortDetail(violation)}.`;
+  const repeatsTitle = shortDetail(violation) === violation.rule || isFailedAssertion(violation);
+  const reportedDetail = repeatsTitle ? undefined : say`${shortDetail(violation)}.`;
   const detail = draft.detail ?? (words === undefined ? reportedDetail : say`${words.harm}`);
   return {
     badge:
@@ -66,8 +68,14 @@ function specificStory(recording: Recording, broken: BrokenRule): StoryDraft | u
   return kind === undefined ? undefined : DRAFTERS[kind](recording, broken);
 }
 
+/** Whether the rule is the invariant of an `assert`, which says what should have been true. */
+function isFailedAssertion({ oracle, rule, detail }: ViolationEvent): boolean {
+  return oracle === "assertion" && detail.endsWith(ASSERTION_PREFIX + rule);
+}
+
 function defaultTitle({ violation, replicas: [replica], rule }: BrokenRule): Phrase {
   const words = rule?.words;
+  if (isFailedAssertion(violation)) return say`A member stopped because an invariant was violated: ${violation.rule}`;
   if (violation.oracle === "assertion") return say`A member stopped with an error: ${violation.rule}`;
   if (words === undefined) return say`Invariant violated: ${violation.rule}`;
   return say`${replica ?? "A member"} ${words.did}`;
