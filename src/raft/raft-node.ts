@@ -2,7 +2,7 @@
 import { assert } from "../base/index.ts";
 import { advanceCommit } from "./commit.ts";
 import { compact, snapshotAt } from "./compaction.ts";
-import type { InitialState, NodeOptions, TransportKind } from "./config.ts";
+import { type InitialState, type NodeOptions, raftConfig, type TransportKind } from "./config.ts";
 import { countOwnVoteIfDurable, protectsLeader, startElection } from "./election.ts";
 import type { Entry, HardState, LogIndex, NodeId, Snapshot, Term } from "./entry.ts";
 import {
@@ -158,6 +158,15 @@ export class RaftNode {
    */
   setReluctant(isReluctant: boolean): void {
     this.#raft.node.isReluctant = isReluctant;
+  }
+
+  /**
+   * Changes the setting `resendTicks`, for a caller that measures the round trip. It also applies to messages that are
+   * already in flight. Throws RangeError unless the value is a positive whole number.
+   */
+  setResendTicks(resendTicks: number): void {
+    const raft = this.#raft;
+    if (resendTicks !== raft.config.resendTicks) raft.config = raftConfig({ ...raft.config, resendTicks });
   }
 
   /**

@@ -15,7 +15,8 @@ import type { StateMachineState } from "./state/state-machine-state.ts";
 import type { VotingState } from "./state/voting-state.ts";
 
 export interface Raft {
-  readonly config: RaftConfig;
+  /** Replaced only by RaftNode.setResendTicks. */
+  config: RaftConfig;
   readonly logger: Logger | undefined;
   lastWarning: string | undefined;
   readonly prng: Prng;

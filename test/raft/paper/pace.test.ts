@@ -152,3 +152,13 @@ test("§5.2 a learner resets its election timer instead of campaigning", () => {
   assert.deepEqual(learner.tick(100), []);
   assert.ok(learner.node.electionElapsedTicks < 20);
 });
+
+test("setResendTicks postpones the retry of a message in flight, and rejects invalid values", () => {
+  const replica = leader({ heartbeatTicks: 10, electionTimeoutTicks: 60, resendTicks: 2 });
+  settle(replica, replica.tick(10));
+  replica.read("r");
+  replica.node.setResendTicks(5);
+  assert.throws(() => replica.node.setResendTicks(0), RangeError);
+  assert.deepEqual(receivers(replica.tick(4)), []);
+  assert.deepEqual(receivers(replica.tick(1)), ["B", "C"]);
+});
