@@ -278,3 +278,21 @@ test("a leadership confirmation requested before a put committed does not allow 
   assert.deepEqual(cluster.answersTo("second"), ["ok"]);
   assert.notEqual(byWhom(cluster, "second"), leader);
 });
+
+test("a resumed leader does not serve a get with a confirmation from before its pause", () => {
+  const { cluster, leader, followers } = elected();
+  cluster.put(leader, { key: "K", value: "old" });
+  cluster.run(500);
+  cluster.isHeld = ({ type }) => type === "AppendEntriesResponse";
+  cluster.get(leader, { key: "K", MID: "G" });
+  cluster.pause(leader);
+  cluster.isHeld = () => false;
+  cluster.release();
+  for (const id of followers) triggerElection(cluster, id);
+  const next = successor(cluster, leader);
+  cluster.put(next, { key: "K", value: "new", MID: "M" });
+  cluster.runUntil(() => cluster.answersTo("M").length > 0);
+  cluster.resume(leader);
+  cluster.run(1_000);
+  assert.deepEqual(cluster.answersTo("G"), [`redirect ${next}`]);
+});

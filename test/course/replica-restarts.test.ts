@@ -36,3 +36,18 @@ test("a course replica catches up after a long outage and can become leader", ()
   cluster.run(1_000);
   assert.deepEqual(cluster.answersTo("G"), ["ok value 7 \u{1F600}"]);
 });
+
+test("a put is acknowledged after a restart if the leader crashed before its response left the process", () => {
+  const { cluster, leader } = elected({ size: 3 });
+  cluster.isLost = ({ type }) => type === "AppendEntriesResponse";
+  cluster.put(leader, { key: "K", value: "1", MID: "M" });
+  // The leader commits the put, but the cluster never takes its outgoing messages.
+  const response = cluster.sent.findLast(cluster.isLost) ?? assert.fail("no follower responded");
+  cluster.replica(leader).receive(response, cluster.now);
+  cluster.kill(leader);
+  assert.deepEqual(cluster.answersTo("M"), []);
+  cluster.isLost = () => false;
+  cluster.start(leader);
+  cluster.run(minute);
+  assert.deepEqual(cluster.answersTo("M"), ["ok"]);
+});

@@ -33,6 +33,7 @@ export class Answers {
   /** How long after the start of a term the leader waits for missing reports before it answers puts in doubt. */
   readonly #doubtMs: number;
   #answered: Answered;
+  #witnessed: Answered;
   /** Applied puts that are not known to be answered, in log order. */
   #open: AppliedPut[] = [];
   #term = 0;
@@ -58,11 +59,21 @@ export class Answers {
     this.#others = others;
     this.#doubtMs = doubtMs;
     this.#answered = answered;
+    this.#witnessed = answered;
   }
 
-  /** The current record. It is a new object after each change. */
+  /** The current record. */
   get answered(): Answered {
     return this.#answered;
+  }
+
+  /**
+   * The part of the record that other replicas have reported. Only this part may be persisted. A leader marks a put as
+   * answered before the response has left its process. If it crashed in between and remembered the mark, the put would
+   * never be answered. It is a new object after each change.
+   */
+  get witnessed(): Answered {
+    return this.#witnessed;
   }
 
   /** Whether an applied put may be unanswered. */
@@ -90,6 +101,7 @@ export class Answers {
   hear(from: CourseAddress, report: AnsweredReport): void {
     if (report.term === this.#term) this.#reporters.add(from);
     this.#answered = merge(this.#answered, report);
+    this.#witnessed = merge(this.#witnessed, report);
     this.#open = this.#open.filter(({ index }) => !covers(this.#answered, index));
   }
 

@@ -14,9 +14,8 @@ test("a course replica first broadcasts a hello with an unknown leader", () => {
   assert.deepEqual(started().heard, [{ src: "0001", dst: "FFFF", leader: "FFFF", type: "hello" }]);
 });
 
-test("during the startup quiet period, a course replica only responds to peers and queues client requests", () => {
+test("during the startup quiet period, a course replica only responds to peers", () => {
   const { replica, heard, passTo } = started();
-  replica.receive({ src: "0015", dst: "0001", leader: "FFFF", type: "put", MID: "M", key: "K", value: "V" }, 0);
   passTo(quietMs - raft.tickMs);
   assert.equal(heard.length, 1);
   const [request] = messagesOfAnElection().filter(({ type, dst }) => type === "RequestVote" && dst === "0001");
@@ -25,6 +24,13 @@ test("during the startup quiet period, a course replica only responds to peers a
     heard.slice(1).map(({ type, dst, voteGranted }) => [type, dst, voteGranted]),
     [["RequestVoteResponse", request?.src, true]],
   );
+});
+
+test("a client's request ends the startup quiet period of a course replica", () => {
+  const { replica, heard, passTo } = started();
+  replica.receive({ src: "0015", dst: "0001", leader: "FFFF", type: "put", MID: "M", key: "K", value: "V" }, 0);
+  passTo(2 * courseSettings.searchTimeoutMs);
+  assert.equal(heard[1]?.type, "PreVote");
 });
 
 test("a course replica starts an election before the clients start at 5 s", () => {

@@ -4,9 +4,10 @@
 // Raft is driven in three steps. An event goes in: `step` (a message), `tick`, `propose` (a put). `ready` says what to
 // do now: messages to send, entries to persist, committed entries to apply. `advance` says that it is done.
 //
-// Before a leader responds to a client, it must confirm that it still leads, because another leader could have been
+// Before a leader responds to a get, it must confirm that it still leads, because another leader could have been
 // elected during a partition. `readIndex` requests this confirmation. It arrives in a later `ready` once a majority has
-// responded, or immediately if a majority has responded recently (a lease).
+// responded, or immediately if a majority has responded recently (a lease). A slow network permits no lease, so nothing
+// else may depend on one; see #isInTouch.
 //
 // A MID is the unique id of a client's request. Each put must be answered exactly once, even if the leader changes, so
 // the replicas share a record of answered puts. A put is "open" if it is applied, but not known to be answered.
@@ -24,9 +25,17 @@ import { type Answered, Answers } from "./answers.ts";
 import { LeaderSearch } from "./leader-search.ts";
 import { type CoursePeerMessage, decodePeerMessage, encodePeerMessage, type Outgoing } from "./peer-messages.ts";
 import { ProposedPuts } from "./proposed-puts.ts";
+import { compareLogs, Rivals } from "./rivals.ts";
+import { RoundTrip } from "./round-trip.ts";
 import { courseSettings, type ReplicaSettings } from "./settings.ts";
 import { CourseStore, decodePutCommand, encodePutCommand } from "./store.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
+
+/** A request may wait this many round trips longer than `handOverMs`, enough for a ping or a read index with a retry. */
+const roundTripsBeforeHandOver = 3;
+
+/** The shortest election timeout. After half of it, a leader stops sending entries to a follower that is silent. */
+const roundTripsPerElectionTimeout = 3;
 
 /**
  * The state that survives a restart, or an update to it. In an update, each field replaces the stored value, except
@@ -69,7 +78,9 @@ export class CourseReplica {
   readonly #node: RaftNode;
   readonly #store = new CourseStore();
   readonly #waiting = new WaitingRequests();
-  readonly #proposals = new ProposedPuts();
+  readonly #roundTrip = new RoundTrip();
+  readonly #rivals = new Rivals(this.#roundTrip);
+  readonly #proposals = new ProposedPuts(this.#roundTrip);
   readonly #answers: Answers;
   #persistedAnswered: Answered;
   readonly #search: LeaderSearch;
@@ -80,12 +91,18 @@ export class CourseReplica {
   #reads = 0;
   /** The callback of each pending read index, by its context. */
   readonly #readCallbacks = new Map<string, (now: number) => void>();
+  /** The MIDs of the requests whose read index is pending. */
+  readonly #confirming = new Set<string>();
   /** The other replicas, ordered from least to most recently heard. */
   #bySilence: readonly CourseAddress[];
   /** Ticks are ignored until this time, so that no election starts before the other replicas are up (see quietMs). */
   #quietUntil: number;
   /** The last term in which this replica led. */
   #ledTerm = 0;
+  /** When this replica last won an election. */
+  #electedAt = Number.NEGATIVE_INFINITY;
+  /** The fraction of a tick that Raft has not been given yet; see #tickRaft. */
+  #partialTick = 0;
   #outgoing: Outgoing[] = [];
 
   constructor(options: CourseReplicaOptions) {
@@ -101,11 +118,11 @@ export class CourseReplica {
       now,
     );
     this.#answers = new Answers({ others, doubtMs: settings.doubtMs, answered: restored?.answered });
-    this.#persistedAnswered = this.#answers.answered;
+    this.#persistedAnswered = this.#answers.witnessed;
     this.#bySilence = this.#others;
     const isFirstStart = restored?.hardState === undefined;
     this.#quietUntil = isFirstStart ? now + settings.quietMs : now;
-    this.#search = new LeaderSearch(settings, new Prng(`${seed}/${id}/search`));
+    this.#search = new LeaderSearch(settings, new Prng(`${seed}/${id}/search`), this.#roundTrip);
     this.#search.begin(this.#quietUntil); // no leader is known yet, so look for one as soon as the quiet period ends
   }
 
@@ -128,11 +145,10 @@ export class CourseReplica {
   /** One tick of settings.raft.tickMs has passed. */
   tick(now: number): void {
     if (now < this.#quietUntil) return;
-    this.#node.tick(now);
+    if (!this.#givesWay(now)) this.#tickRaft(now);
     this.#pingLeader(now);
-    if (this.#search.isElectionDue(now)) this.#campaign(now);
-    const holdsLeaderLease = this.#node.lease;
-    if (holdsLeaderLease) this.#retryHeld(now);
+    if (this.#search.isElectionDue(now) && !this.#givesWay(now)) this.#campaign(now);
+    if (this.#isInTouch(now)) this.#retryHeld(now);
     else this.#redirectOverdue(now);
     this.#processReadys(now);
   }
@@ -159,12 +175,26 @@ export class CourseReplica {
     return this.#node;
   }
 
+  /**
+   * Advances Raft's timers at a pace that suits the round trip. Raft waits one and a half round trips before it repeats
+   * a message. If the election timeout is too short for the network, some ticks are skipped.
+   */
+  #tickRaft(now: number): void {
+    const { raft, resendTicksMax } = this.#settings;
+    const roundTripTicks = this.#roundTrip.ms / raft.tickMs;
+    this.#node.setResendTicks(Math.max(raft.resendTicks, Math.min(Math.ceil(1.5 * roundTripTicks), resendTicksMax)));
+    const timeoutTicks = Math.max(raft.electionTimeoutTicks, roundTripsPerElectionTimeout * roundTripTicks);
+    this.#partialTick += raft.electionTimeoutTicks / timeoutTicks;
+    if (this.#partialTick < 1) return;
+    this.#partialTick--;
+    this.#node.tick(now);
+  }
+
   // ---- clients
 
   /**
-   * Queues a client's request until a leader is confirmed, and ignores duplicates. A leader serves the request once a
-   * read index shows that a majority still follows it. Any other replica redirects the client as soon as it hears from
-   * the leader.
+   * Queues a client's request until a leader is confirmed, and ignores duplicates. A leader serves the request once it
+   * knows that a majority still follows it. Any other replica redirects the client as soon as it hears from the leader.
    */
   #receiveRequest(request: RequestDatagram, now: number): void {
     const { MID, src, type, key } = request;
@@ -172,7 +202,15 @@ export class CourseReplica {
     const isNew = this.#waiting.add(request, now);
     if (!isNew) return;
     this.#log(`${src} wants to ${type} ${key} (${MID})`);
+    this.#endQuietPeriod(now);
     this.#serveOrFindLeader(request, now);
+  }
+
+  /** Ends the quiet period early, because a client or another replica has begun to send. */
+  #endQuietPeriod(now: number): void {
+    if (now >= this.#quietUntil) return;
+    this.#quietUntil = now;
+    this.#search.restart(now);
   }
 
   #serveOrFindLeader(request: RequestDatagram, now: number): void {
@@ -180,8 +218,34 @@ export class CourseReplica {
     else this.#searchLeader(now);
   }
 
+  /**
+   * Whether this replica leads, and has heard from a majority as recently as the network permits. This is the leader
+   * lease, extended by a round trip. It proves nothing, so a get still needs a read index. But a successor needs three
+   * round trips after the lease to be elected and to commit, so it is very unlikely to have answered a client yet.
+   */
+  #isInTouch(now: number): boolean {
+    if (this.#node.role !== "leader") return false;
+    const { leaseTicks, tickMs, clockDriftMax } = this.#settings.raft;
+    const leaseMs = leaseTicks * tickMs * (1 - clockDriftMax);
+    return now - Math.max(this.#node.ledAt, this.#electedAt) < leaseMs + this.#roundTrip.ms;
+  }
+
+  /**
+   * Serves a request after a read index. A put needs one only if the leader may be cut off, because a put can't be
+   * redirected once it is in the log.
+   */
   #serveWhenConfirmed(request: RequestDatagram, now: number): void {
-    this.#confirmLeadership(now, (later) => this.#serve(request, later));
+    const { type, MID } = request;
+    if (type === "put" && this.#isInTouch(now)) return this.#serve(request, now);
+    if (this.#confirming.has(MID)) return;
+    this.#confirming.add(MID);
+    this.#confirmLeadership(now, (later) => {
+      this.#confirming.delete(MID);
+      // The confirmation may have waited in the socket of a paused process. The get would still be linearizable, but
+      // the course expects the value of the put that was answered last, perhaps by a successor.
+      if (type === "get" && !this.#isInTouch(later)) this.#serveWhenConfirmed(request, later);
+      else this.#serve(request, later);
+    });
   }
 
   /** Calls `onConfirmed` once a read index confirms that this replica leads now. */
@@ -191,19 +255,21 @@ export class CourseReplica {
     this.#node.readIndex(context, now);
   }
 
-  /**
-   * Serves a request. This replica leads, and the store holds all that was committed when it requested the read index.
-   */
+  /** Serves a request as the leader. For a get, the store must hold all that was committed when the get arrived. */
   #serve(request: RequestDatagram, now: number): void {
     const { src: client, MID, type, key } = request;
     if (!this.#waiting.has(MID)) return; // it was served or redirected while the read index was pending
-    // A get must not return the value of a put that is still unanswered. The get stays queued, and a tick retries it.
-    if (type === "get" && this.#answers.isOpen(key)) return;
+    if (this.#isHeld(request)) return; // it stays queued, and a tick retries it
     this.#waiting.remove(MID);
     if (type === "get") return this.#answer(client, { type: "ok", MID, value: this.#store.get(key) });
     const result = this.#node.propose(encodePutCommand({ client, MID, key, value: request.value }), now);
     if (result.accepted) this.#proposals.add({ index: result.index, term: result.term, at: now, request });
     else this.#answer(client, { type: "fail", MID });
+  }
+
+  /** Whether this is a get that must wait, because it would return the value of a put that is still unanswered. */
+  #isHeld({ type, key }: RequestDatagram): boolean {
+    return type === "get" && this.#answers.isOpen(key);
   }
 
   #answer(client: CourseAddress, answer: Pick<AnswerDatagram, "type" | "MID" | "value">): void {
@@ -227,6 +293,12 @@ export class CourseReplica {
     if (hasElectionBegun) this.#search.electionBegan(now, { clientsWait: !this.#waiting.isEmpty });
   }
 
+  /** Whether this replica suspends its own campaign while another replica's election is in progress. */
+  #givesWay(now: number): boolean {
+    const { role } = this.#node;
+    return (role === "follower" || role === "pre-candidate") && this.#rivals.mustGiveWay(now);
+  }
+
   #searchLeader(now: number): void {
     this.#search.begin(now);
     this.#pingLeader(now);
@@ -239,12 +311,13 @@ export class CourseReplica {
 
   /**
    * Retries the answers and requests that the leader has held back. A put is held while an earlier leader may have
-   * answered it (answers.ts), and so are gets of its key. Each retry takes a new read index, which needs no message
-   * while the leader's lease holds.
+   * answered it (answers.ts), and so are gets of its key.
    */
   #retryHeld(now: number): void {
     if (this.#answers.hasOpen) this.#answerWhenConfirmed(this.#node.lastApplied, now);
-    for (const request of this.#waiting.list()) this.#serveWhenConfirmed(request, now);
+    for (const request of this.#waiting.list()) {
+      if (!this.#isHeld(request)) this.#serveWhenConfirmed(request, now);
+    }
   }
 
   /**
@@ -254,28 +327,37 @@ export class CourseReplica {
   #redirectOverdue(now: number): void {
     const [mostSilent] = this.#bySilence;
     if (mostSilent === undefined) return;
-    const latestOverdueArrival = now - this.#settings.handOverMs;
+    const latestOverdueArrival = now - this.#settings.handOverMs - roundTripsBeforeHandOver * this.#roundTrip.ms;
     const overdue = this.#waiting.takeSince(latestOverdueArrival);
     this.#redirect(overdue, mostSilent);
   }
 
   // ---- other replicas
 
-  #receivePeer({ from, answered, raft: message }: CoursePeerMessage, now: number): void {
-    // Another replica has begun to send, so the quiet period is over for all of them.
-    this.#quietUntil = now;
+  #receivePeer({ from, answered, clock, raft: message }: CoursePeerMessage, now: number): void {
+    this.#endQuietPeriod(now);
     this.#bySilence = [...this.#bySilence.filter((id) => id !== from), from];
-    if (message !== undefined) this.#node.step(message, now);
+    this.#roundTrip.observe({ clock, raft: message }, now);
+    if (message !== undefined) this.#step(message, now);
     // Update the term before merging the sender's record of answered puts, so that its report counts for the new term.
     this.#answers.follow(this.#node, now);
     this.#answers.hear(from, answered);
-    // A candidate with a shorter log won't get our vote. It suspects the leader, so check, and campaign if necessary.
-    const isOutdated = message?.type === "PreVote" && message.lastLogIndex < this.#node.lastIndex;
-    if (isOutdated && this.#node.role !== "leader") this.#searchLeader(now);
+    // A candidate with an older log won't get our vote. It suspects the leader, so check, and campaign if necessary.
+    const isOutdated = message?.type === "PreVote" && compareLogs(message, this.#node) < 0;
+    if (isOutdated && this.#node.role !== "leader" && !this.#search.hasJustEnded(now)) this.#searchLeader(now);
     if (from !== this.#node.leader) return;
-    this.#search.end();
+    this.#search.end(now);
+    this.#rivals.forget();
     const allWaiting = this.#waiting.takeSince(now);
     this.#redirect(allWaiting, from);
+  }
+
+  /** Passes a message to Raft, unless it would continue a campaign that this replica has suspended. */
+  #step(message: Message, now: number): void {
+    if (message.type === "PreVoteResponse" && message.voteGranted && this.#givesWay(now)) return;
+    this.#node.step(message, now);
+    if (message.type === "PreVote" || message.type === "RequestVote") this.#rivals.hear(message, this.#node, now);
+    if (this.#node.role === "leader" && this.#node.term !== this.#ledTerm) this.#beginToLead(now);
   }
 
   // ---- effects of Raft
@@ -286,21 +368,22 @@ export class CourseReplica {
     this.#persistAnswered();
   }
 
-  /** A new leader serves the clients that wait. */
+  /** A new leader serves the clients that wait. Their puts travel with its first append. */
   #beginToLead(now: number): void {
     this.#ledTerm = this.#node.term;
-    this.#search.end();
+    this.#electedAt = now;
+    this.#search.end(now);
     this.#readCallbacks.clear(); // they belong to an earlier term
+    this.#confirming.clear();
     for (const request of this.#waiting.list()) this.#serveWhenConfirmed(request, now);
   }
 
   #execute(ready: Ready, now: number): void {
     const leads = this.#node.role === "leader";
-    if (leads && this.#node.term !== this.#ledTerm) this.#beginToLead(now);
-    this.#sendRaft(ready.messages);
+    this.#sendRaft(ready.messages, now);
     const { entries, hardState } = ready;
     this.#persist(hardState === undefined ? { entries } : { entries, hardState });
-    this.#sendRaft(ready.messagesAfterPersist);
+    this.#sendRaft(ready.messagesAfterPersist, now);
     for (const entry of ready.committedEntries) this.#apply(entry, now);
     const lastEntry = ready.committedEntries.at(-1);
     if (leads) {
@@ -329,11 +412,12 @@ export class CourseReplica {
   }
 
   /**
-   * Answers the applied puts once a read index confirms that this replica still leads. If this process was paused,
-   * another replica may lead by now and have answered them.
+   * Answers the applied puts. A leader that is out of touch first confirms that it still leads: if this process was
+   * paused, another replica may lead by now and have answered them.
    */
   #answerWhenConfirmed(lastApplied: number, now: number): void {
-    this.#confirmLeadership(now, (later) => this.#answerPuts(lastApplied, later));
+    if (this.#isInTouch(now)) this.#answerPuts(lastApplied, now);
+    else this.#confirmLeadership(now, (later) => this.#answerPuts(lastApplied, later));
   }
 
   /**
@@ -344,25 +428,25 @@ export class CourseReplica {
     const due = this.#answers.takeDue(through, now);
     for (const { client, MID } of due) this.#answer(client, { type: "ok", MID });
     const areRequestsRare = this.#waiting.gapMs >= this.#settings.noticeGapMs;
-    if (due.length > 0 && areRequestsRare) this.#reportAnswers(due.length);
+    if (due.length > 0 && areRequestsRare) this.#reportAnswers(due.length, now);
   }
 
   /**
    * Sends the record of answered puts to the most up-to-date follower, which can win the next election. More followers
    * receive it if links are lossy, or if several puts were answered at once.
    */
-  #reportAnswers(count: number): void {
+  #reportAnswers(count: number, now: number): void {
     const matchIndex = (id: CourseAddress) => this.#node.matchIndexOf(id) ?? 0;
     const mostUpToDateFirst = this.#others.toSorted((a, b) => matchIndex(b) - matchIndex(a));
     const areLinksLossy = this.#proposals.areOftenSlow;
     const needsRedundancy = count > 1 || areLinksLossy;
     const copies = needsRedundancy ? this.#settings.noticesUnderLoss : 1;
-    for (const id of mostUpToDateFirst.slice(0, copies)) this.#sendPeer(id, undefined);
+    for (const id of mostUpToDateFirst.slice(0, copies)) this.#sendPeer(id, undefined, now);
   }
 
   /** Persists the record of answered puts if it has changed, so that a restart causes no duplicate responses. */
   #persistAnswered(): void {
-    const { answered } = this.#answers;
+    const answered = this.#answers.witnessed;
     if (answered === this.#persistedAnswered) return;
     this.#persistedAnswered = answered;
     this.#persist({ answered });
@@ -370,15 +454,15 @@ export class CourseReplica {
 
   // ---- sending
 
-  #sendRaft(messages: readonly Message[]): void {
-    for (const message of messages) this.#sendPeer(message.to, message);
+  #sendRaft(messages: readonly Message[], now: number): void {
+    for (const message of messages) this.#sendPeer(message.to, message, now);
   }
 
   /** Sends the record of answered puts to another replica, together with a Raft message if there is one. */
-  #sendPeer(to: CourseAddress, raft: Message | undefined): void {
+  #sendPeer(to: CourseAddress, raft: Message | undefined, now: number): void {
     const { term, leader = NO_LEADER } = this.#node;
     const answered = { term, ...this.#answers.answered };
-    this.#outgoing.push(encodePeerMessage({ from: this.#id, answered, raft }, { to, leader }));
+    this.#outgoing.push(encodePeerMessage({ from: this.#id, answered, clock: now, raft }, { to, leader }));
   }
 
   #send(message: { readonly dst: CourseAddress; readonly type: string } & JsonObject): void {

@@ -2,21 +2,35 @@
 // few heartbeats (settings.ts). A follower with a waiting client pings its leader, and starts an election if no
 // response comes.
 import type { Prng } from "../../base/index.ts";
+import type { RoundTrip } from "./round-trip.ts";
 import type { ReplicaSettings } from "./settings.ts";
+
+/**
+ * The round trips to wait before an election. A ping takes two if the leader must first confirm its leadership, and so
+ * does an earlier election: one for the pre-votes, and one for the votes.
+ */
+const roundTripsBeforeElection = 2.5;
 
 /** The timers of a search for the leader. A search begins when a request needs a leader, and ends when one is heard. */
 export class LeaderSearch {
   readonly #settings: Pick<ReplicaSettings, "askMs" | "searchTimeoutMs">;
   readonly #random: Prng;
-  /** The times (ms) of the next ping and the next election. Both are Infinity while no search is active. */
+  readonly #roundTrip: RoundTrip;
+  /**
+   * The times (ms) of the next ping and the next election. Both are Infinity while no search is active. The election's
+   * time excludes the round trips, because their length may be unknown when it is scheduled.
+   */
   #pingAt = Number.POSITIVE_INFINITY;
   #electionAt = Number.POSITIVE_INFINITY;
   /** Elections since the last message from a leader. */
   #elections = 0;
+  /** When `end` was last called, ms. */
+  #endedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(settings: Pick<ReplicaSettings, "askMs" | "searchTimeoutMs">, random: Prng) {
+  constructor(settings: Pick<ReplicaSettings, "askMs" | "searchTimeoutMs">, random: Prng, roundTrip: RoundTrip) {
     this.#settings = settings;
     this.#random = random;
+    this.#roundTrip = roundTrip;
   }
 
   get isActive(): boolean {
@@ -25,27 +39,37 @@ export class LeaderSearch {
 
   /** Starts a search at `now`, unless one is already active. */
   begin(now: number): void {
-    if (this.isActive) return;
+    if (!this.isActive) this.restart(now);
+  }
+
+  /** Starts a search at `now`, in place of any that is active or scheduled. */
+  restart(now: number): void {
     this.#pingAt = now;
     this.#scheduleElection(now);
   }
 
   /** Ends the search, because the leader has sent a message or this replica has become leader. */
-  end(): void {
+  end(now: number): void {
+    this.#endedAt = now;
     this.#pingAt = Number.POSITIVE_INFINITY;
     this.#electionAt = Number.POSITIVE_INFINITY;
     this.#elections = 0;
   }
 
-  /** Whether to ping the leader now. If so, the next ping is due askMs later. */
+  /** Whether the leader was heard so recently that another replica's suspicion must be older than that message. */
+  hasJustEnded(now: number): boolean {
+    return now - this.#endedAt < roundTripsBeforeElection * this.#roundTrip.ms;
+  }
+
+  /** Whether to ping the leader now. If so, the next ping is due after askMs, or a quarter of a round trip. */
   takeDuePing(now: number): boolean {
     if (now < this.#pingAt) return false;
-    this.#pingAt = now + this.#settings.askMs;
+    this.#pingAt = now + Math.max(this.#settings.askMs, this.#roundTrip.ms / 4);
     return true;
   }
 
   isElectionDue(now: number): boolean {
-    return now >= this.#electionAt;
+    return now >= this.#electionAt + roundTripsBeforeElection * this.#roundTrip.ms;
   }
 
   /**

@@ -13,6 +13,8 @@ export type Outgoing = JsonObject & { src: CourseAddress; dst: CourseAddress; le
 export interface CoursePeerMessage {
   readonly from: CourseAddress;
   readonly answered: AnsweredReport;
+  /** The sender's clock in ms, from which the receiver learns the delay (round-trip.ts). Older releases omit it. */
+  readonly clock?: number | undefined;
   /** Undefined in a notice, which carries only the record of answered puts. */
   readonly raft: Message | undefined;
 }
@@ -22,12 +24,13 @@ const NOTICE = "Answered";
 
 /** Encodes a message as a datagram. The course's protocol requires every datagram to name the presumed `leader`. */
 export function encodePeerMessage(
-  { from, answered, raft }: CoursePeerMessage,
+  { from, answered, clock, raft }: CoursePeerMessage,
   { to, leader }: { to: CourseAddress; leader: CourseAddress },
 ): Outgoing {
   const message = {
     ...encodeFields(raft),
     answered: [answered.term, answered.through, ...answered.doubtful],
+    ...(clock !== undefined && { clock }),
     src: from,
     dst: to,
     leader,
@@ -50,7 +53,8 @@ export function decodePeerMessage(datagram: JsonObject): CoursePeerMessage | und
   const { src: from, dst: to, type } = message;
   const answered = decodeReport(message.answered);
   if (sum !== checksum(message) || !isAddress(from) || !isAddress(to) || answered === undefined) return undefined;
-  if (type === NOTICE) return { from, answered, raft: undefined };
+  const common = { from, answered, ...(typeof message.clock === "number" && { clock: message.clock }) };
+  if (type === NOTICE) return { ...common, raft: undefined };
   const fields = fieldsOf.get(String(type));
   if (fields === undefined) return undefined;
   const decoded: Record<string, unknown> = {};
@@ -59,7 +63,7 @@ export function decodePeerMessage(datagram: JsonObject): CoursePeerMessage | und
     if (value === undefined) return undefined;
     decoded[name] = value;
   }
-  return { from, answered, raft: { type, from, to, ...decoded } as Message };
+  return { ...common, raft: { type, from, to, ...decoded } as Message };
 }
 
 /** Decodes [term, through, ...doubtful]: all puts up to index `through` are answered, except perhaps `doubtful`. */
@@ -104,7 +108,7 @@ function isCount(value: unknown): value is number {
 }
 
 const count: Decoder = (value) => (isCount(value) ? value : undefined);
-const clock: Decoder = (value) => (Number.isFinite(value) ? value : undefined);
+const time: Decoder = (value) => (Number.isFinite(value) ? value : undefined);
 const flag: Decoder = (value) => (typeof value === "boolean" ? value : undefined);
 const text: Decoder = (value) => (typeof value === "string" ? value : undefined);
 const entries: Decoder = (value) => {
@@ -115,7 +119,7 @@ const entries: Decoder = (value) => {
 
 const vote = { term: count, lastLogIndex: count, lastLogTerm: count };
 /** The fields that a follower echoes, to prove that it still follows the leader. */
-const proof = { term: count, sentAt: clock, round: count };
+const proof = { term: count, sentAt: time, round: count };
 
 /**
  * Which fields each type of message has, and how each is read. The log is never compacted, so there are no snapshots.

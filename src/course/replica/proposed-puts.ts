@@ -1,7 +1,8 @@
 // The puts that this replica has proposed as a leader and whose outcome is still unknown.
 import type { RequestDatagram } from "../protocol.ts";
+import type { RoundTrip } from "./round-trip.ts";
 
-/** A put that takes longer to commit has probably needed a retry, which Raft sends after 30 to 40 ms (settings.ts). */
+/** A put that takes this much longer than a round trip to commit has probably needed a retry (`resendTicks`). */
 const slowMs = 25;
 /** The weight of the newest put in the moving average. */
 const sampleWeight = 1 / 8;
@@ -15,9 +16,14 @@ interface Proposal {
 }
 
 export class ProposedPuts {
+  readonly #roundTrip: RoundTrip;
   #open: Proposal[] = [];
   /** The fraction of recent puts that were slow, as an exponential moving average. */
   #slowShare = 0;
+
+  constructor(roundTrip: RoundTrip) {
+    this.#roundTrip = roundTrip;
+  }
 
   /**
    * Whether more than a quarter of the recent puts were slow, which indicates lossy links. With 10 % message loss about
@@ -39,7 +45,7 @@ export class ProposedPuts {
   settle({ index, term }: { readonly index: number; readonly term: number }, now: number): RequestDatagram[] {
     const committed = this.#open.find((put) => put.index === index && put.term === term);
     if (committed !== undefined) {
-      const sample = now - committed.at > slowMs ? 1 : 0;
+      const sample = now - committed.at > this.#roundTrip.ms + slowMs ? 1 : 0;
       this.#slowShare += (sample - this.#slowShare) * sampleWeight;
     }
     const isLost = (put: Proposal) => {

@@ -2,6 +2,9 @@
 // and 100 gets), which awards a bonus for up to 2,200 messages. To compare values, change one and run `keelson simulate
 // --config all --seeds 1..10` before and after.
 //
+// The timeouts are those for a network without delay. The replica measures the round trip (round-trip.ts), and extends
+// `searchTimeoutMs`, `askMs`, `handOverMs`, `resendTicks` and `electionTimeoutTicks` accordingly.
+//
 // A notice is a message in which the leader tells a follower which puts it has answered (answers.ts).
 import type { RaftConfig } from "../../raft/index.ts";
 
@@ -9,7 +12,7 @@ import type { RaftConfig } from "../../raft/index.ts";
 export interface ReplicaSettings {
   /**
    * How long a new replica waits before it contacts the others. The course's simulator treats a replica as dead if a
-   * message is addressed to it before it has sent its hello.
+   * message is addressed to it before it has sent its hello. The wait ends early when a client or a replica is heard.
    */
   readonly quietMs: number;
   /**
@@ -30,14 +33,17 @@ export interface ReplicaSettings {
   readonly noticeGapMs: number;
   /** The number of followers that receive a notice while links lose messages. Otherwise one does. */
   readonly noticesUnderLoss: number;
-  readonly raft: Omit<Partial<RaftConfig>, "id"> & Pick<RaftConfig, "tickMs">;
+  /** The limit up to which `raft.resendTicks` grows with the round trip. */
+  readonly resendTicksMax: number;
+  readonly raft: Omit<Partial<RaftConfig>, "id"> &
+    Required<Pick<RaftConfig, "tickMs" | "electionTimeoutTicks" | "resendTicks" | "leaseTicks" | "clockDriftMax">>;
 }
 
 /** What `3700kvstore` runs with. */
 export const courseSettings: ReplicaSettings = {
-  // Clients start 5 s after the simulator, and an election takes up to 0.3 s. The remaining 0.4 s are a margin for
-  // machines that start replicas slowly.
-  quietMs: 4_300,
+  // Replicas may start this far apart. Clients start 5 s after the simulator, which leaves 2 s for starting the
+  // process and for an election on a slow network.
+  quietMs: 3_000,
   searchTimeoutMs: 100,
   askMs: 40,
   handOverMs: 350,
@@ -48,6 +54,8 @@ export const courseSettings: ReplicaSettings = {
   // A single notice would save 350 messages in advanced-2 and advanced-3, but cause 0.25 duplicate responses per run
   // instead of 0.03. Then 2 % of the runs would have several duplicates, instead of 0.2 %.
   noticesUnderLoss: 3,
+  // On a very slow network, a few needless retries per second cost less than waiting a round trip after each loss.
+  resendTicksMax: 25,
   raft: {
     tickMs: 10,
     // 3 to 6 s. Clients that wait make an election come sooner (leader-search.ts), so idle replicas need few
@@ -56,7 +64,7 @@ export const courseSettings: ReplicaSettings = {
     heartbeatTicks: 100,
     // A shorter lease speeds up failover. A longer one lets the leader serve more gets without contacting followers.
     leaseTicks: 23,
-    // Longer than a round trip on a busy machine, but shorter than the interval between two requests.
+    // Longer than the usual scheduling delays, but shorter than the interval between two requests.
     resendTicks: 4,
     // Appends go to two of four followers: 1,700 messages instead of 6,600.
     replication: "thrifty",

@@ -15,7 +15,7 @@ export type Kills = "nobody" | "anybody";
 export function harshWorld(seed: string, { kills }: { kills: Kills }): CourseConfig {
   const random = new Prng(`${seed}/world`);
   const replicas = random.pick([3, 5, 5, 5, 7]);
-  const settings = {
+  return generatedConfig(`harsh-${seed}`, {
     lifetime: lifetimeS,
     end_wait: calmS,
     replicas,
@@ -32,9 +32,13 @@ export function harshWorld(seed: string, { kills }: { kills: Kills }): CourseCon
       duplicate: random.pick([0, 0.2]),
     },
     events: eventsOf(random, { replicas, kills }),
-    tests: { benchmarks: {}, maximum_get_generation_fail_fraction: 1 },
-  };
-  const result = parseConfig(JSON.stringify(settings), { file: `harsh-${seed}` });
+  });
+}
+
+/** Parses generated settings, without grading thresholds. Throws RangeError if they are invalid. */
+export function generatedConfig(name: string, settings: object): CourseConfig {
+  const tests = { benchmarks: {}, maximum_get_generation_fail_fraction: 1 };
+  const result = parseConfig(JSON.stringify({ ...settings, tests }), { file: name });
   if (!result.ok) throw new RangeError(result.problems.join("\n"));
   return result.config;
 }

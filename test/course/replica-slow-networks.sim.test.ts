@@ -1,0 +1,71 @@
+// The course replica on slow networks and busy machines, in virtual time.
+//
+//   KEELSON_SEED=17       runs one seed of each test
+//   KEELSON_SEEDS=1..500  runs a range instead of the default ones
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Prng } from "../../src/base/index.ts";
+import { runOwnReplica } from "../../src/course/distribution/index.ts";
+import { replicaIds } from "../../src/course/protocol.ts";
+import type { CourseConfig, RunResult } from "../../src/course/runner/index.ts";
+import { chosenSeeds } from "../support/seed-range.ts";
+import { generatedConfig } from "./virtual/harsh-worlds.ts";
+import { livenessViolations, majorityWorld } from "./virtual/majority-worlds.ts";
+
+const workload = { replicas: 5, lifetime: 10, requests: 100, mix: 0.3, end_wait: 15 };
+
+test("in generated configs, the course replica returns no wrong value, and serves while a majority is connected", () => {
+  for (const seed of chosenSeeds(6)) {
+    const config = majorityWorld(seed);
+    const violations = livenessViolations(config, runSafely(config, seed));
+    assert.deepEqual(violations, [], [...violations, replay(seed)].join("\n"));
+  }
+});
+
+for (const roundTripMs of [400, 2_000]) {
+  test(`with a round trip of ${roundTripMs} ms, one election suffices, and a request takes one round trip`, () => {
+    const config = generatedConfig("slow", { ...workload, start_wait: 12, faults: { delay_ms: roundTripMs / 2 } });
+    for (const seed of chosenSeeds(2)) {
+      const { statistics } = runSafely(config, seed);
+      const { unansweredGets, unansweredPuts, messagesByType, endToEndLatency, totalMessages } = statistics;
+      assert.equal(unansweredGets + unansweredPuts, 0, replay(seed));
+      // One candidate asks four replicas up to three times.
+      assert.ok(Number(messagesByType.RequestVote) <= 12, replay(seed));
+      assert.ok(Number(endToEndLatency.median) < 1.1 * roundTripMs, replay(seed));
+      assert.ok(totalMessages < 12 * workload.requests, replay(seed));
+    }
+  });
+}
+
+test("course replicas keep serving if each process runs for only 10 ms between pauses of up to 0.8 s", () => {
+  const lifetime = 20;
+  for (const seed of chosenSeeds(2)) {
+    const random = new Prng(seed);
+    const events: object[] = [];
+    for (const replica of replicaIds(workload.replicas)) {
+      for (let time = 0; time < lifetime - 0.8; time += 0.01) {
+        events.push({ type: "pause", replica, time });
+        time += 0.2 + 0.6 * random.float();
+        events.push({ type: "resume", replica, time });
+      }
+    }
+    const { statistics } = runSafely(generatedConfig("busy", { ...workload, lifetime, events }), seed);
+    assert.equal(statistics.unansweredGets + statistics.unansweredPuts, 0, replay(seed));
+    assert.ok(Number(statistics.endToEndLatency.median) < 2_000, replay(seed));
+    assert.ok(statistics.redirects < workload.requests / 4, replay(seed));
+  }
+});
+
+/** Runs a config, and asserts that every response was correct and that the history is linearizable. */
+function runSafely(config: CourseConfig, seed: string): RunResult {
+  const result = runOwnReplica(config, { seed });
+  for (const name of ["incorrect answers", "linearizable", "replicas died", "conduct"]) {
+    const check = result.checks.find((one) => one.name === name);
+    assert.ok(check?.passed, `${name}: ${check?.detail}\n${replay(seed)}`);
+  }
+  return result;
+}
+
+function replay(seed: string): string {
+  return `replay: KEELSON_SEED=${seed} node --test test/course/replica-slow-networks.sim.test.ts`;
+}
