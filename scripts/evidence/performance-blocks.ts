@@ -113,11 +113,15 @@ function summary({ etcd, "large-store": store, redlock }: PerformanceResults, fo
     ]);
   }
   const exception = restartSeconds(store, "keelson").length > 1 ? ", except for the restart," : "";
+  const measuredOnce = `The rows with ${keys} keys${exception} were measured once`;
+  const legend = rows.some((row) => row.at(-1) === "even")
+    ? `"Even" means that neither product won every round. ${measuredOnce}, and count as even if the results differ by less than ${SINGLE_RUN_MARGIN_PERCENT}%.`
+    : `${measuredOnce}.`;
   const peers = [...new Set([etcd.peer, store.peer])].join(" and ");
   const [, locks, unsynced, synced] =
     redlock.rows.find(([name]) => name === "locks per second, 1 caller") ?? assert.fail("no lock rate for 1 caller");
   return [
-    `Three-member clusters of Keelson and ${peers} ran on one machine over loopback, and synced every write to disk. Higher is better for operations per second (ops/s), and lower is better for time and memory. "Even" means that neither product won every round. The rows with ${keys} keys${exception} were measured once, and count as even if the results differ by less than ${SINGLE_RUN_MARGIN_PERCENT}%.`,
+    `Three-member clusters of Keelson and ${peers} ran on one machine over loopback, and synced every write to disk. Higher is better for operations per second (ops/s), and lower is better for time and memory. ${legend}`,
     markdownTable(["benchmark", "Keelson", "etcd", "better"], rows),
     `If the leader's whole machine fails, both systems wait for an election timeout (1 s by default) before they fail over. See [the method](${folder}performance.md#method) and the full list of results [where etcd is ahead](${folder}performance.md#where-etcd-is-ahead).`,
     `One caller acquires and releases ${locks} distributed locks per second with Keelson. [With redlock on ${redlock.peer}](${folder}performance-details.md#compared-with-redlock), the rate is ${synced} per second if Redis syncs every write, and ${unsynced} if it does not.`,
