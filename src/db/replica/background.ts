@@ -51,7 +51,7 @@ export class Background {
     const hasRoom = freeBytes > this.wal.nextSegmentBytes + COMMIT_BYTES;
     // The log needs two segments when it rolls over, so it keeps the space of the last one that trimming has freed.
     // Otherwise, unlimited writes could fill that space, and a restart would have nothing to reclaim for its replay.
-    const keepsFreedSpace = this.compactor.isWalTrimmed && this.wal.tail.isOnlySegment;
+    const keepsFreedSpace = this.compactor.hasFreedSecondSegment;
     const work = this.wal.background(keepsFreedSpace ? { isMarkDue, isSpareDue: true } : { isMarkDue, hasRoom });
     if (isMarkDue) this.markedAt = now;
     return work === undefined ? undefined : { work };

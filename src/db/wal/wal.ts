@@ -77,7 +77,7 @@ export interface OpenedWal {
 export class Wal {
   private readonly identity: Identity;
   private readonly nonce: number;
-  private readonly segmentBytes: number;
+  readonly segmentBytes: number;
   private readonly mark: SyncedMark;
   private segments: readonly SegmentSpan[];
   /** The number of the last segment whose file name is durable. An append may be creating the next one. */

@@ -103,8 +103,9 @@ test("the entries in memory are still dropped at the size limit, or with compact
   assert.equal(writeWithoutFollower({ compactsUnderPressure: true }), 1);
 });
 
-test("a WAL that is trimmed to one segment keeps the freed space as its spare", () => {
-  const cluster = started({ limits: { snapshotCount: 10_000, keepEntries: 5000, diskLogBytesMin: 1 } });
+/** Writes on a full disk until the WAL's first segment is deleted, and returns whether a spare has replaced it. */
+function keepsSpare(snapshotCount: number): boolean {
+  const cluster = started({ limits: { snapshotCount, keepEntries: snapshotCount / 2, diskLogBytesMin: 1 } });
   const leader = leaderOf(cluster);
   const wal = leader.replica["wal"];
   leader.replica.setDiskSpace({ freeBytes: 0, roomBytes: Number.POSITIVE_INFINITY });
@@ -114,5 +115,11 @@ test("a WAL that is trimmed to one segment keeps the freed space as its spare", 
     cluster.propose(leader, put(`k${number}`, "x".repeat(500)));
     cluster.run(200);
   }
-  cluster.until(() => wal.nextSegmentBytes === 0, { what: "the spare segment" });
+  cluster.run(1000);
+  return wal.nextSegmentBytes === 0;
+}
+
+test("a WAL that is trimmed to one segment keeps the freed space, unless the whole log is that short", () => {
+  assert.equal(keepsSpare(10_000), true);
+  assert.equal(keepsSpare(8), false);
 });

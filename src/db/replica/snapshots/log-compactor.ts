@@ -92,9 +92,14 @@ export class LogCompactor {
     this.followers = new ActiveFollowers(node, limits.keepEntries);
   }
 
-  /** Whether the disk limit has made the WAL shorter than the log in memory. */
-  get isWalTrimmed(): boolean {
-    return this.savedIndex > this.compactedIndex && this.savedIndex >= this.node.firstIndex;
+  /**
+   * Whether the WAL has a single segment only because of the disk limit. A log of at least half a segment otherwise
+   * always occupies two, counting the spare.
+   */
+  get hasFreedSecondSegment(): boolean {
+    const { node, wal, savedIndex } = this;
+    const isTrimmed = savedIndex > this.compactedIndex && savedIndex >= node.firstIndex;
+    return isTrimmed && wal.tail.isOnlySegment && node.logBytesAfter(node.firstIndex - 1) >= wal.segmentBytes / 2;
   }
 
   tick(): void {
