@@ -48,6 +48,7 @@ import {
   type LockOptions,
   lockArguments,
   lockHolder,
+  staysHeld,
   whileHeld,
 } from "./recipes/lock.ts";
 import { type OnceOptions, type OnceResult, once } from "./recipes/once.ts";
@@ -517,11 +518,8 @@ export class Client implements AsyncDisposable {
   async tryLock(name: Bytes, ...rest: readonly LockArgument[]): Promise<unknown> {
     const { options, action } = lockArguments("client.tryLock", name, rest);
     const { signal } = options;
-    // Read first, so that trying a lock that is already held causes no write. But the read can overtake a delayed
-    // release, which may be of this lock.
-    const mayBeReleased = this.connection.hasDelayedRelease;
-    const isHeld = (await this.lockHolder(name, { signal })) !== undefined;
-    if (isHeld && !mayBeReleased) return undefined;
+    // Read first, so that trying a lock that is already held causes no write.
+    if (await staysHeld(this.connection, name, { signal })) return undefined;
     const lock = await Lock.tryAcquire(this.connection, { name, lease: this.#contenderLease(options), signal });
     if (lock === undefined) return undefined;
     return action === undefined ? lock : whileHeld(lock, action);

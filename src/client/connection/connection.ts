@@ -38,7 +38,7 @@ import { KeyLeaseSupport } from "./key-lease-support.ts";
 import { dialerNetwork, type Network, tcpNetwork } from "./network.ts";
 import { PAGE_SIZES, type PageSizes } from "./page-sizes.ts";
 import { PickFirst } from "./pick-first.ts";
-import { isRelease, type ReleaseGate, ReleaseOrder, type ReleaseOwner } from "./release-order.ts";
+import { isRelease, type OwnedKey, type ReleaseGate, ReleaseOrder, type ReleaseOwner } from "./release-order.ts";
 import { openStream, type Request, sendWithRetries } from "./request.ts";
 import { headersOf } from "./request-headers.ts";
 import { type Credentials, SignIn, type Token } from "./sign-in.ts";
@@ -225,7 +225,12 @@ export class Connection {
 
   /** @internal Whether a release that had to wait for earlier writes is still in progress. */
   get hasDelayedRelease(): boolean {
-    return this.#releases.delayed > 0;
+    return this.#releases.delayed.size > 0;
+  }
+
+  /** @internal Whether such a release will delete this key. */
+  isReleasing(kv: OwnedKey): boolean {
+    return this.#releases.isReleasing(kv);
   }
 
   /** @internal The gate for a write that starts now (see release-order.ts). */
@@ -313,7 +318,7 @@ export class Connection {
     const call = { ...options, kind: options.kind ?? "write", timeoutMs: msOf(options.timeoutMs), requireLeader, key };
     const path = pathOf(method);
     try {
-      return fromBinary(method.output, await this.#releases.send({ path, message, options: call }));
+      return fromBinary(method.output, await this.#releases.send({ path, message, request, options: call }));
     } catch (error) {
       const label = describeCall(path, key);
       throw error instanceof RpcError && error.call !== label ? labelWithCall(error, label) : error;
@@ -338,10 +343,14 @@ export class Connection {
     const onSent = options.onSent ?? (delaysReleases ? this.unsentWrites.add() : undefined);
     try {
       const gate = options.releaseGate ?? this.releaseGate;
-      if (gate.waiting > 0 && delaysReleases && !options.skipsQueue && options.requireLeader !== false)
+      let ticket: number | undefined;
+      if (gate.waiting > 0 && delaysReleases && !options.skipsQueue && options.requireLeader !== false) {
+        // Otherwise, each of several alternating writes and releases would wait for the whole queue in turn.
+        ticket = calls.takeTicket();
         options = { ...options, ...(await this.#releases.waitAt(gate, options)) };
+      }
       if (isLimited(path, options))
-        slot = calls.tryAcquire(message.length, options) ?? (await calls.enqueue(message.length, options));
+        slot = calls.tryAcquire(message.length, options) ?? (await calls.enqueue(message.length, options, ticket));
       const remainingMs = slot?.remainingMs ?? options.remainingMs;
       // If the token is rejected, `withToken` calls this again. `earlier` is then the error of a previous attempt that
       // may have been applied, if there was one.

@@ -60,7 +60,21 @@ interface OrderedConnection {
   request(path: string, message: Uint8Array, options: CallOptions): Promise<Uint8Array>;
 }
 
+/** The key of a lock or a leadership. */
+export interface OwnedKey {
+  readonly key: Uint8Array;
+  readonly lease: bigint;
+}
+
+/** The fields that say what LeaseRevoke, Unlock and Resign give up. */
+interface ReleaseRequest {
+  readonly ID?: bigint;
+  readonly key?: Uint8Array;
+  readonly leader?: { readonly key?: Uint8Array };
+}
+
 interface Call extends Cleanup {
+  readonly request: object;
   readonly options: CallOptions;
 }
 
@@ -72,8 +86,8 @@ export function isRelease(path: string): boolean {
 export class ReleaseOrder {
   /** The delayed releases that `close` must send. */
   readonly pending = new Set<Cleanup>();
-  /** The number of delayed releases that are waiting or in flight. */
-  delayed = 0;
+  /** The delayed releases that are waiting or in flight. */
+  readonly delayed = new Set<Call>();
   /** The gate for a write that starts now. */
   gate: ReleaseGate = { opened: Promise.resolve(), waiting: 0 };
   private readonly connection: OrderedConnection;
@@ -85,6 +99,16 @@ export class ReleaseOrder {
   /** Sends a unary call like `Connection.request`, but delays a release as described above. */
   send(call: Call): Promise<Uint8Array> {
     return isRelease(call.path) ? this.release(call) : this.connection.request(call.path, call.message, call.options);
+  }
+
+  /** Whether a delayed release will delete this key. */
+  isReleasing({ key, lease }: OwnedKey): boolean {
+    for (const call of this.delayed) {
+      const request: ReleaseRequest = call.request;
+      const releasedKey = request.key ?? request.leader?.key;
+      if (request.ID === lease || (releasedKey !== undefined && Buffer.from(releasedKey).equals(key))) return true;
+    }
+    return false;
   }
 
   /** Waits until a write may pass `gate`. Rejects with UnsentError after a timeout or a cancellation. */
@@ -126,12 +150,12 @@ export class ReleaseOrder {
       waiting: 1,
     };
     this.gate = gate;
-    this.delayed++;
+    this.delayed.add(call);
     try {
       const timeLeft = await waited;
       return await connection.request(call.path, call.message, { ...call.options, ...timeLeft, signal: undefined });
     } finally {
-      this.delayed--;
+      this.delayed.delete(call);
       this.pending.delete(call);
     }
   }

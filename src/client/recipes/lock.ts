@@ -195,6 +195,22 @@ export async function lockHolder(
   return first && { ...parseHolder(first.text), revision: first.createRevision };
 }
 
+/** Whether the lock `name` has a holder that this client has not begun to release. Rejects like `lockHolder`. */
+export async function staysHeld(
+  connection: Connection,
+  name: Bytes,
+  options: Pick<LockOptions, "signal">,
+): Promise<boolean> {
+  const mayOvertakeRelease = connection.hasDelayedRelease;
+  const { kv: holder } = await firstInQueue(connection, name, options);
+  if (holder === undefined) return false;
+  if (!mayOvertakeRelease) return true;
+  if (connection.isReleasing(holder)) return false;
+  // The release may have finished since the member served the read.
+  const { kv: nextHolder } = await firstInQueue(connection, name, options);
+  return nextHolder !== undefined && !connection.isReleasing(nextHolder);
+}
+
 /** Returns the JSON value to store in a lock's key, which identifies this client to callers of `lockHolder`. */
 function holderValue({ holderName }: Connection): string {
   return JSON.stringify({ holder: holderName ?? `${hostname()}:${process.pid}`, since: new Date() });

@@ -258,3 +258,30 @@ testOnStage("a waiting release does not change the error of an aborted tryLock",
   await assert.rejects(attempt, { name: "RpcError", code: "cancelled" });
   await earlier;
 });
+
+testOnStage("tryLock writes nothing to a held lock while the release of another lock waits", async (stage) => {
+  const { other: client } = stage;
+  await stage.program().client.lock("held");
+  const lock = await client.lock("name");
+  const earlier = Promise.all([increments(client, 250), lock.release()]);
+  assert.equal(await client.tryLock("held"), undefined);
+  await earlier;
+  await client.put("held/end", "");
+  for await (const { events } of client.watch("held/", { prefix: true, startRevision: lock.revision }))
+    return assert.equal(events[0]?.kv.keyText, "held/end");
+});
+
+testOnStage("writes that wait for releases keep their positions in a queue of reads", async ({ other: client }) => {
+  const locks = await Promise.all(Array.from({ length: 10 }, (_, index) => client.lock(`name ${index}`)));
+  client.connection.limiters.calls.inFlightMax = { calls: LIMIT, bytes: 10_000 };
+  let reads = 0;
+  let isOver = false;
+  const readers = Array.from({ length: 100 }, async () => {
+    for (; !isOver; reads++) await client.get("key");
+  });
+  await Promise.all(locks.flatMap((lock) => [client.put("key", "v"), lock.release()]));
+  const readsMeanwhile = reads;
+  isOver = true;
+  await Promise.all(readers);
+  assert.ok(readsMeanwhile < 3 * readers.length, `the writes waited for ${readsMeanwhile} reads`);
+});
