@@ -157,8 +157,8 @@ export class ShellWorld<Packet = unknown> implements HostedWorld<Packet> {
     this.#options.onProblem({ severity: "failure", replica, text: `crashed (${how})` });
   }
 
-  remark(remark: VerdictOccurrence): void {
-    if (this.verdicts.add(remark)) this.#options.onProblem({ ...remark, severity: "warning" });
+  addVerdict(occurrence: VerdictOccurrence): void {
+    if (this.verdicts.add(occurrence)) this.#options.onProblem({ ...occurrence, severity: "warning" });
   }
 
   nextDeadline(): number {

@@ -127,8 +127,8 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
     });
   }
 
-  remark(remark: VerdictOccurrence): void {
-    this.verdicts.add(remark);
+  addVerdict(occurrence: VerdictOccurrence): void {
+    this.verdicts.add(occurrence);
   }
 
   /** Returns the script's result, before the trace is reviewed. The attempt must have finished. */
@@ -217,7 +217,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
 
   #holdUntilHello({ from, to, now }: SendInfo): "held" {
     const text = `was sent a message by ${from} before it had said hello; steps allow that, but the grader treats it as a crash`;
-    this.remark({ severity: "warning", code: "message-before-hello", replica: to, at: now, text });
+    this.addVerdict({ severity: "warning", code: "message-before-hello", replica: to, at: now, text });
     return "held";
   }
 

@@ -102,8 +102,8 @@ export class Traffic {
 
   /** A copy of a replica's counters. */
   activityOf(id: CourseAddress): Activity {
-    const { messages, campaigns, heartbeats, lastActedAsLeader: ledLast } = this.#sender(id);
-    return { messages, campaigns, heartbeats, lastActedAsLeader: ledLast };
+    const { messages, campaigns, heartbeats, lastActedAsLeader } = this.#sender(id);
+    return { messages, campaigns, heartbeats, lastActedAsLeader };
   }
 
   /** Starts counting. The returned function gives the sum for some replicas from this moment on. */
@@ -191,16 +191,16 @@ export class Traffic {
     { message: { type, leader }, peers }: { message: Envelope; peers: readonly CourseAddress[] },
     now: number,
   ): boolean {
-    const { partialRounds: addressed } = this.#sender(from);
+    const { partialRounds } = this.#sender(from);
     const kind = `${leader} ${type}`;
-    const recent = new Map([...(addressed.get(kind) ?? [])].filter(([, at]) => now - at < ROUND_MS));
+    const recent = new Map([...(partialRounds.get(kind) ?? [])].filter(([, at]) => now - at < ROUND_MS));
     for (const id of peers) recent.set(id, now);
     // Where all messages have one type, a follower's replies to three replicas would look like a round.
     const followsAnother = leader !== from && leader !== NO_LEADER;
     const peerCount = this.#ids.length - 1;
     const isComplete = recent.size >= (followsAnother ? peerCount : Math.min(ROUND_PEERS, peerCount));
-    if (isComplete) addressed.delete(kind);
-    else addressed.set(kind, recent);
+    if (isComplete) partialRounds.delete(kind);
+    else partialRounds.set(kind, recent);
     return isComplete;
   }
 

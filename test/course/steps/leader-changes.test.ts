@@ -47,8 +47,8 @@ const neglectsFollowers = filtered((id) => {
 for (const name of ["heartbeat", "stable-leader"]) {
   test(`${name} fails a leader that sends heartbeats to only one follower`, () => {
     for (const seed of [1, 2, 3]) {
-      const { verdict, decidingAttempt: shown, report } = runStep(stepNamed(name), neglectsFollowers, { seed });
-      assert.deepEqual([verdict, shown.reachedTest], ["failed", true], report);
+      const { verdict, decidingAttempt, report } = runStep(stepNamed(name), neglectsFollowers, { seed });
+      assert.deepEqual([verdict, decidingAttempt.reachedTest], ["failed", true], report);
     }
   });
 }
@@ -66,8 +66,8 @@ test("heartbeat fails a leader that omits one follower from its heartbeats", () 
       },
     };
   });
-  const { verdict, decidingAttempt: shown, report } = runStep(stepNamed("heartbeat"), omitsOne, { seed: 1 });
-  assert.deepEqual([verdict, shown.reachedTest], ["failed", true], report);
+  const { verdict, decidingAttempt, report } = runStep(stepNamed("heartbeat"), omitsOne, { seed: 1 });
+  assert.deepEqual([verdict, decidingAttempt.reachedTest], ["failed", true], report);
 });
 
 /** Replica 0000 is always the leader. Every 200 ms, it broadcasts the next put that any replica has received. */
@@ -137,9 +137,9 @@ for (const name of ["store", "majority-suffices"]) {
 
 test("elect reports that vote requests get no replies, and does not advise adding elections", () => {
   const deaf = filtered(() => ({ receives: () => false, sends: () => true }));
-  const { verdict, decidingAttempt: shown } = runStep(stepNamed("elect"), deaf, { seed: 1 });
+  const { verdict, decidingAttempt } = runStep(stepNamed("elect"), deaf, { seed: 1 });
   assert.equal(verdict, "failed");
-  assert.match(shown.observed ?? "", /: \d+ of type `RequestVote`\.$/);
-  assert.match(shown.proof ?? "", /^No vote request received a reply/);
-  assert.match(shown.otherAdvice ?? "", /already start elections/);
+  assert.match(decidingAttempt.observed ?? "", /: \d+ of type `RequestVote`\.$/);
+  assert.match(decidingAttempt.proof ?? "", /^No vote request received a reply/);
+  assert.match(decidingAttempt.otherAdvice ?? "", /already start elections/);
 });

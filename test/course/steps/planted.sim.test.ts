@@ -30,11 +30,11 @@ for (const [place, mistake] of (Object.keys(STEP_OF) as (keyof typeof STEP_OF)[]
     for (const dialect of DIALECT_NAMES) {
       test(`${dialect}: the buggy replica completes the setup of the step ${step.name}, and then fails it`, () => {
         for (const seed of SEEDS) {
-          const { verdict, decidingAttempt: shown, report } = runStep(step, planted(dialect, mistake), { seed });
+          const { verdict, decidingAttempt, report } = runStep(step, planted(dialect, mistake), { seed });
           assert.equal(verdict, "failed", report);
-          assert.ok(shown.reachedTest || mistake === SHOWN_EARLIER, report);
-          assert.ok(step.symptoms.includes(shown.outcome), report);
-          assert.equal(shown.otherAdvice, undefined, report);
+          assert.ok(decidingAttempt.reachedTest || mistake === SHOWN_EARLIER, report);
+          assert.ok(step.symptoms.includes(decidingAttempt.outcome), report);
+          assert.equal(decidingAttempt.otherAdvice, undefined, report);
         }
       });
     }
@@ -43,12 +43,10 @@ for (const [place, mistake] of (Object.keys(STEP_OF) as (keyof typeof STEP_OF)[]
     const dialect = HIDDEN_IN[mistake] ?? DIALECT_NAMES[place % DIALECT_NAMES.length] ?? "paper";
     test(`${dialect}: the buggy replica passes every earlier step`, () => {
       for (const earlier of STEPS.slice(0, STEPS.indexOf(step))) {
-        const {
-          verdict,
-          decidingAttempt: shown,
-          report,
-        } = runStep(earlier, planted(dialect, mistake), { seed: SEEDS[0] ?? 1 });
-        if (SHOWN_BY_TRACE.includes(mistake) && "proof" in shown) continue;
+        const { verdict, decidingAttempt, report } = runStep(earlier, planted(dialect, mistake), {
+          seed: SEEDS[0] ?? 1,
+        });
+        if (SHOWN_BY_TRACE.includes(mistake) && "proof" in decidingAttempt) continue;
         assert.equal(verdict, "passed", report);
       }
     });
@@ -71,9 +69,9 @@ for (const [name, replicas] of CORRECT) {
 
 /** Returns the notes of a step that passes. */
 function notesOf(name: string, replicas: Replicas): string {
-  const { verdict, decidingAttempt: shown, report } = runStep(stepNamed(name), replicas, { seed: SEEDS[0] ?? 1 });
+  const { verdict, decidingAttempt, report } = runStep(stepNamed(name), replicas, { seed: SEEDS[0] ?? 1 });
   assert.equal(verdict, "passed", report);
-  return shown.notes.join(" ");
+  return decidingAttempt.notes.join(" ");
 }
 
 for (const dialect of DIALECT_NAMES) {

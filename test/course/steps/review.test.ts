@@ -17,14 +17,12 @@ function failure(step: Step, replicas: Replicas) {
   const recording = new Recording();
   const config = { name: step.name, step: step.name, replicas: 5 };
   recording.add(runEventOf(config, { seed: "1", producer: "test" }));
-  const {
-    verdict,
-    decidingAttempt: shown,
-    attempts,
-    report,
-  } = runStep(step, replicas, { seed: 1, observe: (e) => recording.add(e) });
+  const { verdict, decidingAttempt, attempts, report } = runStep(step, replicas, {
+    seed: 1,
+    observe: (e) => recording.add(e),
+  });
   assert.equal(verdict, "failed", report);
-  const attempt = { ...shown, directory: "runs/x", durationMs: 1, exception: undefined };
+  const attempt = { ...decidingAttempt, directory: "runs/x", durationMs: 1, exception: undefined };
   const lines = explanationLines({ ...step, verdict, attempt, otherAttempts: [], replay: "" }, []);
   return { text: lines.join(" ").replace(/\s+/g, " ").trim(), attempts, recording };
 }
@@ -66,9 +64,9 @@ for (const isStaged of [true, false]) {
 }
 
 test("a double vote in an ambiguous message format produces a note instead of a failure", () => {
-  const { verdict, decidingAttempt: shown } = runStep(splitVote(true), planted("terse", "votes-twice"), { seed: 1 });
+  const { verdict, decidingAttempt } = runStep(splitVote(true), planted("terse", "votes-twice"), { seed: 1 });
   assert.equal(verdict, "passed");
-  assert.match(shown.notes.join(), /voted twice.*That is a guess/);
+  assert.match(decidingAttempt.notes.join(), /voted twice.*That is a guess/);
 });
 
 test("a step that is not staged suggests plain JSON only if it needs log entries and cannot read them", () => {
@@ -85,8 +83,8 @@ test("a step that is not staged suggests plain JSON only if it needs log entries
 
 test("a rejection that arrives just before a candidate wins is not classified as a granted vote", () => {
   for (let seed = 10; seed < 20; seed++) {
-    const { decidingAttempt: shown, report } = runStep(stepNamed("no-leader"), planted("terse"), { seed });
-    assert.deepEqual(shown.notes, [], report);
+    const { decidingAttempt, report } = runStep(stepNamed("no-leader"), planted("terse"), { seed });
+    assert.deepEqual(decidingAttempt.notes, [], report);
   }
 });
 

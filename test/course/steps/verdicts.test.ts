@@ -19,10 +19,10 @@ const page = (name: string) => readFileSync(new URL(`../../../docs/${name}.md`, 
 const scripted = (run: Step["run"]): Step => ({ ...stepNamed("store"), run });
 
 function resultOf(step: Step, replicas: Replicas): CompletedStep {
-  const { verdict, decidingAttempt: shown, attempts } = runStep(step, replicas, { seed: 1 });
+  const { verdict, decidingAttempt, attempts } = runStep(step, replicas, { seed: 1 });
   const files = { directory: "runs/x", durationMs: 1000, exception: undefined };
-  const otherAttempts = attempts.filter((one) => one !== shown).map((one) => ({ ...one, ...files }));
-  return { ...step, verdict, attempt: { ...shown, ...files }, otherAttempts, replay: "keelson course steps" };
+  const otherAttempts = attempts.filter((one) => one !== decidingAttempt).map((one) => ({ ...one, ...files }));
+  return { ...step, verdict, attempt: { ...decidingAttempt, ...files }, otherAttempts, replay: "keelson course steps" };
 }
 
 const explained = (result: CompletedStep) => explanationLines(result, []).join(" ").replace(/\s+/g, " ");
@@ -71,7 +71,7 @@ test("a stuck attempt counts as not staged if the runner failed to send a messag
     failAsStuck("No progress.");
   });
   const world = new StepWorld(step, { seed: "1" });
-  world.remark({ severity: "warning", code: "send-failed", replica: "0001", at: 0, text: "missed a message" });
+  world.addVerdict({ severity: "warning", code: "send-failed", replica: "0001", at: 0, text: "missed a message" });
   world.advance(0);
   const { outcome, observed } = world.attempt();
   assert.deepEqual([outcome, observed], ["not-staged", "The runner itself failed to send a message. No progress."]);
@@ -154,12 +154,12 @@ test("the explanation of a failed step's trace contains the step's actions, obse
   const config = { name: step.name, step: step.name, replicas: 5 };
   recording.add(runEventOf(config, { seed: "1", producer: "test" }));
   const options = { seed: 1, observe: recording.add.bind(recording) };
-  const { decidingAttempt: shown } = runStep(step, planted("opaque", "reads-without-majority"), options);
+  const { decidingAttempt } = runStep(step, planted("opaque", "reads-without-majority"), options);
   const told = story(recording);
   assert.ok(told?.toChange);
   assert.deepEqual(
     told.steps.map(({ text }) => plainText(text)),
-    [...shown.staged, shown.observed],
+    [...decidingAttempt.staged, decidingAttempt.observed],
   );
   assert.equal(plainText(told.toChange.text), `${step.rule} ${step.advice}`);
 });

@@ -296,7 +296,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     const text =
       `missed a message of ${bytes} bytes that the runner could not send (${error.message}); ` +
       "this is not a bug in your replica";
-    this.world.remark({ severity: "warning", code: "send-failed", replica, at: this.now(), text });
+    this.world.addVerdict({ severity: "warning", code: "send-failed", replica, at: this.now(), text });
   }
 
   /** Warns of a restart with an empty state directory: most replicas that forget their vote never wrote it. */
@@ -305,7 +305,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     const text =
       "was restarted with an empty KEELSON_STATE_DIR: unless it persists its term, vote and log elsewhere, " +
       "it can vote twice in a term and lose acknowledged entries (Figure 2)";
-    this.world.remark({ severity: "warning", code: "empty-state", replica, at: this.now(), text });
+    this.world.addVerdict({ severity: "warning", code: "empty-state", replica, at: this.now(), text });
   }
 
   #stateDirectory(replica: CourseAddress): string {
@@ -321,10 +321,10 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     const at = this.now();
     if (ignoredSigterm) {
       const text = "ignored SIGTERM for 2 s and was killed with SIGKILL; the original simulator would wait forever";
-      this.world.remark({ severity: "failure", code: "ignored-sigterm", replica, at, text });
+      this.world.addVerdict({ severity: "failure", code: "ignored-sigterm", replica, at, text });
     } else if (tookMs > SLOW_TERMINATION_MS) {
       const text = `took ${Math.round(tookMs)} ms to exit after SIGTERM; the original simulator would block meanwhile`;
-      this.world.remark({ severity: "warning", code: "slow-sigterm", replica, at, text });
+      this.world.addVerdict({ severity: "warning", code: "slow-sigterm", replica, at, text });
     }
   }
 
@@ -336,7 +336,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
       if (fromReplica + toReplica === 0) continue;
       this.world.counts.blockedMessages += fromReplica + toReplica;
       const text = `lost ${toReplica} incoming and ${fromReplica} outgoing datagrams because socket buffers were full`;
-      this.world.remark({ severity: "warning", code: "datagrams-lost", replica, at, text });
+      this.world.addVerdict({ severity: "warning", code: "datagrams-lost", replica, at, text });
     }
   }
 

@@ -22,5 +22,5 @@ export interface HostedWorld<Packet> extends HostedMachine<Packet> {
   /** The replica that the log marks as the leader, or NO_LEADER. */
   readonly leader: CourseAddress;
   /** Records something that only the host can see, such as an ignored signal. */
-  remark(remark: VerdictOccurrence): void;
+  addVerdict(occurrence: VerdictOccurrence): void;
 }

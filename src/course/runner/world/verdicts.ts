@@ -19,10 +19,13 @@ export class Verdicts {
    * Records an occurrence, and returns whether it is the first for its code and replica. Repeats only increment a
    * count.
    */
-  add(remark: VerdictOccurrence): boolean {
-    const kind = `${remark.code}/${remark.replica ?? ""}`;
+  add(occurrence: VerdictOccurrence): boolean {
+    const kind = `${occurrence.code}/${occurrence.replica ?? ""}`;
     const earlier = this.#byKind.get(kind);
-    this.#byKind.set(kind, earlier === undefined ? { ...remark, times: 1 } : { ...earlier, times: earlier.times + 1 });
+    this.#byKind.set(
+      kind,
+      earlier === undefined ? { ...occurrence, times: 1 } : { ...earlier, times: earlier.times + 1 },
+    );
     return earlier === undefined;
   }
 

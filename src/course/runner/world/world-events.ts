@@ -20,7 +20,7 @@ export interface MutableWorld<Packet> {
   /** The leader that the last observed message named. */
   leader: CourseAddress;
   kill(replica: CourseAddress, now: number): void;
-  remark(remark: VerdictOccurrence): void;
+  addVerdict(occurrence: VerdictOccurrence): void;
 }
 
 /** Applies one event. `order` is a seeded shuffle of the replicas, used to choose the event's targets. */
@@ -66,7 +66,7 @@ function killTarget<Packet>(
     const why =
       target === "leader" ? `the last message named "${world.leader}" as the leader` : "no such replica is running";
     const text = `${name} killed no replica: ${why}`;
-    return world.remark({ severity: "warning", code: "nothing-to-kill", at: now, text });
+    return world.addVerdict({ severity: "warning", code: "nothing-to-kill", at: now, text });
   }
   world.counts.killed++;
   world.kill(victim, now);

@@ -115,7 +115,7 @@ export class CourseWorld<Packet> implements MutableWorld<Packet>, HostedWorld<Pa
     this.counts.incorrect++;
     this.#countDeath(from);
     const text = "sent bytes that are not UTF-8; its connection was closed";
-    this.remark({ severity: "failure", code: "not-utf8", replica: from, at: now, text });
+    this.addVerdict({ severity: "failure", code: "not-utf8", replica: from, at: now, text });
     this.fleet.markStopped(from, "died");
     this.fleet.emit({ type: "kill", replica: from });
     this.observe?.({ type: "kill", at: now, replica: from });
@@ -127,7 +127,7 @@ export class CourseWorld<Packet> implements MutableWorld<Packet>, HostedWorld<Pa
     this.#countDeath(replica);
     this.fleet.markStopped(replica, "died");
     this.observe?.({ type: "crash", at: now, replica, detail: how });
-    this.remark({
+    this.addVerdict({
       severity: "failure",
       code: "died",
       replica,
@@ -152,10 +152,10 @@ export class CourseWorld<Packet> implements MutableWorld<Packet>, HostedWorld<Pa
   }
 
   /** Records a verdict and traces its first occurrence. Hosts call it, too. */
-  remark(remark: VerdictOccurrence): void {
-    const isNew = this.verdicts.add(remark);
+  addVerdict(occurrence: VerdictOccurrence): void {
+    const isNew = this.verdicts.add(occurrence);
     if (!isNew || this.observe === undefined) return;
-    const { at, text, replica, severity, code } = remark;
+    const { at, text, replica, severity, code } = occurrence;
     const about = replica === undefined ? {} : { replica };
     if (severity === "failure") this.observe({ type: "violation", at, rule: code, detail: text, ...about });
     else this.observe({ type: "annotation", at, text, topic: code, ...about });
@@ -208,7 +208,7 @@ export class CourseWorld<Packet> implements MutableWorld<Packet>, HostedWorld<Pa
 
   #handle(from: CourseAddress, { parsed, packet, bytes, now }: ReceivedDatagram<Packet>): void {
     if ("warning" in parsed && parsed.warning !== undefined) {
-      this.remark({ severity: "warning", code: "foreign-src", replica: from, at: now, text: parsed.warning });
+      this.addVerdict({ severity: "warning", code: "foreign-src", replica: from, at: now, text: parsed.warning });
     }
     switch (parsed.kind) {
       case "hello":
@@ -273,7 +273,7 @@ export class CourseWorld<Packet> implements MutableWorld<Packet>, HostedWorld<Pa
     this.fleet.markReady(from);
     if (!isLate) return;
     const text = `said hello only after ${seconds(now)}, when clients had already started`;
-    this.remark({ severity: "warning", code: "late-hello", replica: from, at: now, text });
+    this.addVerdict({ severity: "warning", code: "late-hello", replica: from, at: now, text });
   }
 
   /** Updates the observed leader from a message other than hello. Ignores the minority side of a partition. */
@@ -293,10 +293,10 @@ export class CourseWorld<Packet> implements MutableWorld<Packet>, HostedWorld<Pa
    */
   #handleBeforeHello({ from, to, now }: SendInfo): "held" | "lost" {
     const event = `was sent a message by ${from} before it had said hello`;
-    const remark = { code: "message-before-hello", replica: to, at: now } as const;
+    const occurrence = { code: "message-before-hello", replica: to, at: now } as const;
     if (!this.#strict) {
-      this.remark({
-        ...remark,
+      this.addVerdict({
+        ...occurrence,
         severity: "warning",
         text: `${event}; without --lenient this would count as a crash`,
       });
@@ -304,7 +304,7 @@ export class CourseWorld<Packet> implements MutableWorld<Packet>, HostedWorld<Pa
     }
     this.#countDeath(to);
     this.fleet.treatAsDead(to);
-    this.remark({ ...remark, severity: "failure", text: `${event}, which the grader treats as a crash` });
+    this.addVerdict({ ...occurrence, severity: "failure", text: `${event}, which the grader treats as a crash` });
     this.#finishIfNoReplicaIsLeft(now);
     return "lost";
   }
@@ -317,7 +317,7 @@ export class CourseWorld<Packet> implements MutableWorld<Packet>, HostedWorld<Pa
   #reportInvalidMessage(from: CourseAddress, reason: string, now: number): void {
     this.counts.incorrect++;
     const text = `sent a message that breaks the protocol: ${reason}`;
-    this.remark({ severity: "failure", code: "incorrect-message", replica: from, at: now, text });
+    this.addVerdict({ severity: "failure", code: "incorrect-message", replica: from, at: now, text });
   }
 
   #limitMessages(now: number): void {
@@ -325,7 +325,7 @@ export class CourseWorld<Packet> implements MutableWorld<Packet>, HostedWorld<Pa
     if (this.counts.totalMessages < maxPackets) return;
     const senders = [...this.counts.messagesBySender].map(([id, count]) => `${id} sent ${count}`).join(", ");
     const text = `packet storm: the run was stopped at the limit of max_packets = ${maxPackets} messages (${senders})`;
-    this.remark({ severity: "warning", code: "packet-storm", at: now, text });
+    this.addVerdict({ severity: "warning", code: "packet-storm", at: now, text });
     this.#finish(now);
   }
 
@@ -333,13 +333,13 @@ export class CourseWorld<Packet> implements MutableWorld<Packet>, HostedWorld<Pa
     const limit = this.config.maxPackets * ANSWERS_PER_PACKET_MAX;
     if (++this.#answers <= limit) return;
     const text = `redirect storm: replicas sent clients more than ${limit} responses; the run was stopped`;
-    this.remark({ severity: "failure", code: "redirect-storm", at: now, text });
+    this.addVerdict({ severity: "failure", code: "redirect-storm", at: now, text });
     this.#finish(now);
   }
 
   #finishIfNoReplicaIsLeft(now: number): void {
     if (this.#finished || this.fleet.living().length > 0 || this.#awaitsRestart()) return;
-    this.remark({
+    this.addVerdict({
       severity: "failure",
       code: "no-replica-left",
       at: now,
@@ -360,7 +360,7 @@ export class CourseWorld<Packet> implements MutableWorld<Packet>, HostedWorld<Pa
     for (const id of this.fleet.running().filter((running) => !this.fleet.wasEverReady(running))) {
       this.#countDeath(id);
       const text = `never said hello within ${seconds(now)}; its first message must be a "hello" to the runner's port`;
-      this.remark({ severity: "failure", code: "never-said-hello", replica: id, at: now, text });
+      this.addVerdict({ severity: "failure", code: "never-said-hello", replica: id, at: now, text });
     }
   }
 }
