@@ -1,6 +1,6 @@
 // The tables of docs/evidence/reliability.md.
 import assert from "node:assert/strict";
-import type { JoinCounterName } from "../../src/lab/join/situations.ts";
+import type { JoinCounterName } from "../../src/lab/join/coverage-counters.ts";
 import { grouped, markdownTable, type Page } from "./blocks.ts";
 import type { Campaign } from "./campaign-part.ts";
 import type { Printed } from "./part.ts";

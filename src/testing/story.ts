@@ -3,7 +3,7 @@
 // If the message has no name, the report shows calls that contain a number from the message, calls made around a
 // fault, or a lost update. If there are none of these, it shows no calls.
 import { isSlowCall, OPERATOR, type Step } from "./calls/step.ts";
-import { findRelatedSteps, type RelatedSteps, wordsOf } from "./named-steps.ts";
+import { findRelatedSteps, type RelatedSteps, wordsOf } from "./related-steps.ts";
 
 export interface Story {
   /** In order of time. The last one is the error. */

@@ -307,7 +307,7 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "force-applied-at-every-start":
       "--force-new-cluster applies once while it stays set, and again after a start without it",
   },
-  "src/server/identity/move-aside.test.ts": {
+  "src/server/identity/move-to-quarantine.test.ts": {
     "identity-moved-with-the-rest":
       "quarantine moves the identity file last, after a sync, so that a crash never orphans data",
   },

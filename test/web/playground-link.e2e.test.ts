@@ -1,8 +1,8 @@
 // Tests that playground links round-trip, whatever the user has typed.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatAction, parseAction, type UserAction } from "../../web/playground/acts.ts";
 import { formatLink, readLink } from "../../web/playground/link.ts";
+import { formatAction, parseAction, type UserAction } from "../../web/playground/user-actions.ts";
 
 const put = (value: string, at = 900): UserAction => ({ verb: "put", args: ["a1", "k0", value], at });
 

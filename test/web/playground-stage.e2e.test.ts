@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { headline, plainText, Recording } from "../../src/lab/explain/index.ts";
 import { defaultSettings, SteppedRun } from "../../src/lab/simulator/index.ts";
-import { parseActions } from "../../web/playground/acts.ts";
 import { lessons } from "../../web/playground/lessons/index.ts";
 import { countAnswers } from "../../web/playground/linearizability.ts";
 import { type Plan, scenarioFor } from "../../web/playground/plan.ts";
@@ -12,6 +11,7 @@ import { type Moment, momentAt } from "../../web/playground/stage/moment.ts";
 import { Readings } from "../../web/playground/stage/readings.ts";
 import { requestsAt } from "../../web/playground/stage/requests.ts";
 import { memberActions, suggestionsFor } from "../../web/playground/suggestions.ts";
+import { parseActions } from "../../web/playground/user-actions.ts";
 
 function planOf(acts: string): Plan {
   return { seed: "1", size: 5, acts: parseActions(acts) };

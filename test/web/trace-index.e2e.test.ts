@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Recording } from "../../src/lab/explain/index.ts";
 import { simulateSeed } from "../../src/lab/simulator/index.ts";
-import { electionsOf, roleStateAfter } from "../../web/trace/moment.ts";
+import { electionsOf, roleStateAfter } from "../../web/trace/event-state.ts";
 import { countBefore, MessageIndex } from "../../web/trace/search/message-index.ts";
 import { nextEvent } from "../../web/trace/search/navigation.ts";
 import { OperationIndex } from "../../web/trace/search/operation-index.ts";

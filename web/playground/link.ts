@@ -1,10 +1,10 @@
 // Links to a moment of a run: seed, size, the visitor's acts and the time. Short links are readable; long ones are
 // compressed.
 import type { Scenario } from "../../src/lab/simulator/index.ts";
-import { formatAction, parseAction } from "./acts.ts";
 import { plantedBugs } from "./bugs/planted-bugs.ts";
 import { lessons, type Progress } from "./lessons/index.ts";
 import { DEFAULT_PLAN, type Plan, planKey, SIZES } from "./plan.ts";
+import { formatAction, parseAction } from "./user-actions.ts";
 
 /** The run and the time that a link opens. */
 export interface LinkTarget {

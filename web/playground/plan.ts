@@ -1,6 +1,6 @@
 // The plan of a run: a seed, a cluster size and the visitor's acts. Everything else follows from these.
 import { type Decision, defaultDatabase, defaultSettings, type Scenario } from "../../src/lab/simulator/index.ts";
-import { addedMembers, decisionsOf, formatAction, type UserAction } from "./acts.ts";
+import { addedMembers, decisionsOf, formatAction, type UserAction } from "./user-actions.ts";
 
 /** Everything that determines a run. */
 export interface Plan {

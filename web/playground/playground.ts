@@ -2,14 +2,14 @@
 // acts have created.
 import { Recording } from "../../src/lab/explain/index.ts";
 import type { RuleViolation, Scenario } from "../../src/lab/simulator/index.ts";
-import type { UserAction } from "./acts.ts";
+import { findAnomalies } from "./bugs/anomalies.ts";
 import { demonstrationOf, lastStepTime } from "./bugs/demonstrations.ts";
-import { findAnomalies } from "./bugs/harm.ts";
 import { findSeekTime, type SeekTarget, stepFrom } from "./navigation.ts";
 import { DEFAULT_PLAN, type Plan, planKey, scenarioFor } from "./plan.ts";
 import { momentAt } from "./stage/moment.ts";
 import { Readings } from "./stage/readings.ts";
 import { wipeRefusalText } from "./suggestions.ts";
+import type { UserAction } from "./user-actions.ts";
 import type { WorkerCommand, WorkerEvent } from "./worker-messages.ts";
 
 /** The time axis: its minimum length, the part of the future that it shows, and its maximum length. */

@@ -1,8 +1,8 @@
 // The actions on offer: a few suggestions for the displayed time, and all actions on a member, a link or a message.
 import type { Recording } from "../../src/lab/explain/index.ts";
-import { addedMembers, formatList, type UserAction, type Verb } from "./acts.ts";
 import { isCut } from "./stage/links.ts";
 import { candidateOf, isUp, type MessageChip, type Moment } from "./stage/moment.ts";
+import { addedMembers, formatList, type UserAction, type Verb } from "./user-actions.ts";
 
 /** An action, shown as a button. */
 export interface Suggestion {

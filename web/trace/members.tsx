@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import type { Recording } from "../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 import { MemberLabel } from "../shared/member-label.tsx";
-import { roleStateAfter } from "./moment.ts";
+import { roleStateAfter } from "./event-state.ts";
 import { formatOperationCount, recordsOperations } from "./panels/headline-bar.tsx";
 import type { SeekOptions } from "./search/navigation.ts";
 

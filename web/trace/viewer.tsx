@@ -13,8 +13,8 @@ import {
 import type { Palette } from "../shared/term-colour.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
 import { describeEvent, messageRowAt, plainLine } from "./event-line.ts";
+import { defaultQuestion, lastSimultaneousEvent } from "./event-state.ts";
 import { Members, visibleReplicas } from "./members.tsx";
-import { defaultQuestion, lastSimultaneousEvent } from "./moment.ts";
 import { diagnosisOf } from "./outcome.ts";
 import type { Highlight } from "./paint/arrows.ts";
 import type { Panel } from "./paint/timeline.ts";

@@ -4,7 +4,7 @@ import { Prng } from "../../base/index.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import { type CourseAddress, type JsonObject, parseMessage } from "../protocol.ts";
 import type { CourseConfig } from "./config/config.ts";
-import { gradeRun, toVerdictEvent } from "./result/judgement.ts";
+import { gradeRun, toVerdictEvent } from "./result/grade-run.ts";
 import type { RunResult } from "./result/result.ts";
 import type { Effect, HostedMachine } from "./world/effects.ts";
 import type { HostedWorld } from "./world/hosted-world.ts";

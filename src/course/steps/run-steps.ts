@@ -6,10 +6,10 @@ import { rm } from "node:fs/promises";
 import path from "node:path";
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import type { ReplicaCommand } from "../runner/processes/replica-command.ts";
-import { decideVerdict } from "./judgement.ts";
 import { attemptOnProcesses } from "./process-attempt.ts";
 import type { Step } from "./step.ts";
 import type { CompletedStep, InapplicableStep, RecordedAttempt, StepResult } from "./step-result.ts";
+import { decideVerdict } from "./step-verdict.ts";
 
 /** The options of `runSteps`. */
 export interface StepsOptions {

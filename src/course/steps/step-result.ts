@@ -1,8 +1,8 @@
 // The result of a step, as stored in reports. It contains only plain JSON values.
 
 import type { Attempt } from "./attempt.ts";
-import type { StepVerdict } from "./judgement.ts";
 import type { Step } from "./step.ts";
+import type { StepVerdict } from "./step-verdict.ts";
 
 /** An attempt on real processes. */
 export interface RecordedAttempt extends Attempt {

@@ -176,7 +176,7 @@ interface AnyMethod {
   readonly isRepeatable: boolean;
   /**
    * Rejects with RpcError if the caller may not send a wide request. A transport awaits it before it decodes one
-   * (wide-requests.ts).
+   * (field-limit.ts).
    */
   readonly checkCaller?: (call: Call) => Promise<void>;
 }

@@ -1,11 +1,11 @@
 // The API of a member that is still starting. Calls wait during a normal startup, and are rejected during a long one.
 import { assert } from "../../base/index.ts";
 import { clientProfileOf } from "./client-profile.ts";
+import { tooManyFieldsError } from "./field-limit.ts";
 import { METHODS, type MethodProperties } from "./methods.ts";
 import { failoverError } from "./rejection.ts";
 import { type BoundMethod, boundMethod, type Call, unlessCancelled } from "./service.ts";
 import { healthService } from "./services/health-service.ts";
-import { tooManyFieldsError } from "./wide-requests.ts";
 
 export class Startup {
   /** The methods by path. `finish` replaces the placeholders in place, so that open connections keep working. */

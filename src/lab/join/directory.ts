@@ -4,7 +4,7 @@ import path from "node:path";
 import type { MemberId } from "../../base/index.ts";
 import { type MemberIdentity, readIdentity, readProvisionalId } from "../../server/start/index.ts";
 import { DATA_LAYOUT, VirtualFiles } from "../engine/index.ts";
-import type { Step } from "./situations.ts";
+import type { Step } from "./coverage-counters.ts";
 import type { WatchedDisk } from "./watched-disk.ts";
 
 /** A member identity that was found in a directory, plus checker state that the server never sees. */

@@ -4,12 +4,12 @@
 import type { MemberId, Prng } from "../../base/index.ts";
 import type { Incarnation, VirtualConfig } from "../engine/index.ts";
 import { linksWhere, randomPartition } from "../simulator/index.ts";
+import type { Step } from "./coverage-counters.ts";
 import { WatchedDirectory } from "./directory.ts";
 import { Incidents } from "./incidents.ts";
 import type { JoinMachine } from "./machine.ts";
 import { type JoinFaultKind, SEPARATE_BOOTSTRAP_MS } from "./plan.ts";
 import { RequestFaults } from "./request-faults.ts";
-import type { Step } from "./situations.ts";
 import type { JoinStage } from "./stage.ts";
 
 const TRIGGERED_FAULTS_MAX = 4;

@@ -17,9 +17,9 @@ import { JOIN_VERSION } from "../../db/join/index.ts";
 import { nodeIdOf } from "../../db/replica/index.ts";
 import { DATA_LAYOUT, flipBit } from "../engine/index.ts";
 import { Copies } from "./copies.ts";
+import type { IncidentKind } from "./coverage-counters.ts";
 import { WatchedDirectory } from "./directory.ts";
 import type { JoinMachine } from "./machine.ts";
-import type { IncidentKind } from "./situations.ts";
 import type { JoinStage } from "./stage.ts";
 
 const RETRY_MS = 300;

@@ -10,9 +10,9 @@ import { type PeerNetwork, peerUrlOf, type RunTimeline, type VirtualServer } fro
 import type { JoinRule } from "../rules/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { ClusterHistory } from "./cluster-history.ts";
+import type { Exclusion, JoinCounts } from "./coverage-counters.ts";
 import type { StoredIdentity } from "./directory.ts";
 import type { JoinMachine } from "./machine.ts";
-import type { Exclusion, JoinCounts } from "./situations.ts";
 import { STRANGER } from "./stranger.ts";
 
 /** The timeout of a discovery request or an announcement. */

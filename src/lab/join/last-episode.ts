@@ -1,11 +1,11 @@
 // Runs the final scripted scenario (episode) of a run, which affects one or more members of a fully recovered cluster.
 // Because no other fault is active, the episode can check for an exact outcome.
 import { JOIN_VERSION } from "../../db/join/index.ts";
+import type { EpisodeKind } from "./coverage-counters.ts";
+import type { EpisodeContext } from "./episode-context.ts";
 import { mountLogsLate, mountLogTooLate, mountVolumesLate } from "./late-mounts.ts";
 import { damageBeyondBudget, damageWithoutSpace, returnAfterRemoval, rollOutFaultyRelease } from "./repair-limits.ts";
 import { restoreNewestLast, restoreTogether } from "./restored-volumes.ts";
-import type { EpisodeContext } from "./scene.ts";
-import type { EpisodeKind } from "./situations.ts";
 import type { JoinStage } from "./stage.ts";
 import { type VirtualWait, wait } from "./waiting.ts";
 

@@ -5,9 +5,16 @@
 import { idText } from "../../db/member/index.ts";
 import { DATA_LAYOUT } from "../engine/index.ts";
 import { DATA_DIRECTORY } from "./directory.ts";
+import {
+  type EpisodeContext,
+  identityOn,
+  idOn,
+  pickVictims,
+  recordVictimCoverage,
+  throwViolation,
+} from "./episode-context.ts";
 import type { JoinMachine } from "./machine.ts";
 import { awaitRecovery } from "./recovery.ts";
-import { type EpisodeContext, identityOn, idOn, pickVictims, recordVictimCoverage, throwViolation } from "./scene.ts";
 import { expectEventually, type VirtualWait, wait } from "./waiting.ts";
 
 const RULE = "a late disk costs no data";

@@ -20,9 +20,9 @@ import {
   VirtualServer,
   virtualConfig,
 } from "../engine/index.ts";
+import type { JoinCounts } from "./coverage-counters.ts";
 import { type StoredIdentity, WatchedDirectory } from "./directory.ts";
 import type { JoinPlan } from "./plan.ts";
-import type { JoinCounts } from "./situations.ts";
 
 const RESTART_MS_MAX = 1000;
 const SHORT_LOGS = { snapshotCount: 4, keepEntries: 1, commitIntervalMs: 200 };

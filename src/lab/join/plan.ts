@@ -1,6 +1,13 @@
 // Generates the random settings of a `join` run: hosts, initial members, and enabled fault kinds (swarm testing).
 import type { Prng } from "../../base/index.ts";
-import { EPISODE_KINDS, type EpisodeKind, INCIDENT_KINDS, type IncidentKind, STEPS, type Step } from "./situations.ts";
+import {
+  EPISODE_KINDS,
+  type EpisodeKind,
+  INCIDENT_KINDS,
+  type IncidentKind,
+  STEPS,
+  type Step,
+} from "./coverage-counters.ts";
 
 /**
  * The faults that are injected at random times:

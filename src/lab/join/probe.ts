@@ -8,10 +8,10 @@ import { decodeProposal, type MemberCommand, type PeerMessage } from "../../db/r
 import type { OpenedMember, UndecidedCause } from "../../server/start/index.ts";
 import { type FileChange, type Incarnation, SERVE_DEFAULTS, type ServerProbe } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
+import type { JoinCounterName, JoinCounts, Step } from "./coverage-counters.ts";
 import type { StoredIdentity } from "./directory.ts";
 import type { JoinJudge } from "./judge.ts";
 import type { JoinMachine } from "./machine.ts";
-import type { JoinCounterName, JoinCounts, Step } from "./situations.ts";
 import { WatchedDisk } from "./watched-disk.ts";
 
 /** For this long after a restart, a member that has not seen a leader needs the pre-vote of every voter. */

@@ -4,9 +4,9 @@ import { nodeIdOf } from "../../db/replica/index.ts";
 import { members } from "../../raft/index.ts";
 import { DATA_LAYOUT, flipBit } from "../engine/index.ts";
 import { DATA_DIRECTORY } from "./directory.ts";
+import { type EpisodeContext, idOn, pickVictims, recordVictimCoverage, throwViolation } from "./episode-context.ts";
 import type { JoinMachine } from "./machine.ts";
 import { awaitRecovery } from "./recovery.ts";
-import { type EpisodeContext, idOn, pickVictims, recordVictimCoverage, throwViolation } from "./scene.ts";
 import type { JoinStage } from "./stage.ts";
 import { checkThroughout, expectEventually, type VirtualWait, wait } from "./waiting.ts";
 

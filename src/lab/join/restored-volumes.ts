@@ -10,8 +10,8 @@ import type { MemberCommand } from "../../db/replica/index.ts";
 import { DATA_LAYOUT } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { WatchedDirectory } from "./directory.ts";
+import { type EpisodeContext, identityOn, idOn, recordVictimCoverage, throwViolation } from "./episode-context.ts";
 import type { JoinMachine } from "./machine.ts";
-import { type EpisodeContext, identityOn, idOn, recordVictimCoverage, throwViolation } from "./scene.ts";
 import type { JoinStage } from "./stage.ts";
 import { expectEventually, type VirtualWait, wait } from "./waiting.ts";
 

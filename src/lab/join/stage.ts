@@ -16,12 +16,12 @@ import {
 } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import type { ClusterHistory } from "./cluster-history.ts";
+import { emptyJoinCounts, type Step } from "./coverage-counters.ts";
 import { type StoredIdentity, WatchedDirectory } from "./directory.ts";
 import { JoinJudge } from "./judge.ts";
 import { JoinMachine, type MachineContext } from "./machine.ts";
 import type { JoinPlan } from "./plan.ts";
 import { admissionStep, type ProbeContext, StartProbe } from "./probe.ts";
-import { emptyJoinCounts, type Step } from "./situations.ts";
 import { Stranger } from "./stranger.ts";
 
 const WRITE_EVERY_MS = 250;

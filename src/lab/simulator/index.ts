@@ -13,7 +13,6 @@ export { describeCommand } from "./database/commands.ts";
 export type { DatabaseSystem } from "./database/database-system.ts";
 export { type FreeSpaceCycle, freeBytesAt } from "./database/free-space.ts";
 export type { PendingCallbacks, SimulatedMember } from "./database/member.ts";
-export { generateSettings, type SystemName } from "./draw-settings.ts";
 export { EventQueue } from "./event-queue.ts";
 export {
   type ExhaustiveProgress,
@@ -32,6 +31,7 @@ export {
   type OutsiderState,
   type Outsiders,
 } from "./faults/decisions.ts";
+export { generateSettings, type SystemName } from "./generate-settings.ts";
 export { HASH_START, hashBytes, hashText } from "./hash.ts";
 export { committedHash, committedMembership } from "./invariants/ground-truth.ts";
 export { isRaftMessage, RaftInvariants } from "./invariants/raft-invariants.ts";

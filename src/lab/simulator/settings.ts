@@ -121,7 +121,7 @@ export interface Rates {
   readonly pause?: number;
   readonly wipe?: number;
   readonly membership?: number;
-  /** Episodes of `faults/coincidences.ts`. */
+  /** Episodes of `faults/combined-faults.ts`. */
   readonly heldAnswers?: number;
   readonly stalledDisk?: number;
   readonly transfer?: number;

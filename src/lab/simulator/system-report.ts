@@ -2,7 +2,7 @@
 import { stackOf } from "../../base/index.ts";
 import type { RunRule } from "../rules/index.ts";
 import type { TraceEvent } from "../trace/index.ts";
-import type { SystemName } from "./draw-settings.ts";
+import type { SystemName } from "./generate-settings.ts";
 import type { Recovery } from "./liveness.ts";
 import { type Oracle, RuleBroken, type RuleViolation } from "./violation.ts";
 

@@ -1,7 +1,7 @@
 // The server side of an HTTP/2 connection. It accepts the client's streams, and protects against stream floods. Section
 // numbers refer to RFC 9113.
 import { BaseConnection, type CommonOptions } from "./connection.ts";
-import { EarlyClosedStreams } from "./early-ends.ts";
+import { EarlyClosedStreams } from "./early-closed-streams.ts";
 import { areValidTrailers, contentLength, isValidRequest } from "./field-rules.ts";
 import { ConnectionError, ERROR, SETTING, STREAM_ID_MAX } from "./frames.ts";
 import type { Headers } from "./header-reader.ts";

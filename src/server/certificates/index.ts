@@ -8,9 +8,9 @@ export {
   readCredentials,
   readPemFile,
 } from "./certificate-directory.ts";
+export { type CertificateInfo, readCertificateInfo } from "./certificate-info.ts";
 export { type CredentialFiles, replaceFile, writeCredentials } from "./credential-files.ts";
 export type { CertifiedKey } from "./credentials.ts";
-export { type CertificateInfo, readCertificateInfo } from "./facts.ts";
 export { hostsOf, hostsOfMember, isHost } from "./host-names.ts";
 export {
   type AuthorityOptions,

@@ -15,9 +15,9 @@ import {
   revocationListsIn,
 } from "../../platform/pki/index.ts";
 import { readPemFile } from "./certificate-directory.ts";
+import { readCertificateInfo } from "./certificate-info.ts";
 import { replaceFile } from "./credential-files.ts";
 import type { CertifiedKey } from "./credentials.ts";
-import { readCertificateInfo } from "./facts.ts";
 import { isIssuedBy, revokeCertificates } from "./revoke.ts";
 
 export function revocationListFile(directory: string): string {

@@ -13,7 +13,7 @@ export {
 } from "./identity-file.ts";
 export { type DataLayout, dataLayout, isData, requireUnused } from "./layout.ts";
 export { MemberRecord, type VotingBlocker } from "./member-record.ts";
-export { moveToQuarantine, quarantinePath } from "./move-aside.ts";
+export { moveToQuarantine, quarantinePath } from "./move-to-quarantine.ts";
 export { deleteProvisionalId, ensureProvisionalId, randomId64, readProvisionalId } from "./provisional-id.ts";
 export {
   beginQuarantine,

@@ -15,6 +15,7 @@ import { RefusalLog } from "./refusal-log.ts";
 import { Reloadable, type ReloadableOptions } from "./reloaded.ts";
 import { parseSecretFile } from "./secret-file.ts";
 import { SecureSockets } from "./secure-sockets.ts";
+import { securityWarnings } from "./security-warnings.ts";
 import { ensureSelfSigned } from "./self-signed.ts";
 import {
   type CertificateExpiry,
@@ -23,7 +24,6 @@ import {
   type TlsContext,
   tlsFilesOf,
 } from "./tls-context.ts";
-import { securityWarnings } from "./weaknesses.ts";
 
 const RENEWAL_CHECK_MS = 3_600_000;
 

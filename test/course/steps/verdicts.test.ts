@@ -7,8 +7,8 @@ import { explanationLines, formatTotals, STEP_REPORT_FORMATS } from "../../../sr
 import { runEventOf } from "../../../src/course/runner/index.ts";
 import { assume, failAsStuck, type Outcome } from "../../../src/course/steps/attempt.ts";
 import { type CompletedStep, STEPS, type Step, type StepResult } from "../../../src/course/steps/index.ts";
-import { decideVerdict } from "../../../src/course/steps/judgement.ts";
 import { awaitHellos } from "../../../src/course/steps/staging/start.ts";
+import { decideVerdict } from "../../../src/course/steps/step-verdict.ts";
 import { StepWorld } from "../../../src/course/steps/step-world.ts";
 import { MISTAKES, type MistakeKind, mistakeOf } from "../../../src/lab/explain/course/mistakes.ts";
 import { plainText, Recording, story } from "../../../src/lab/explain/index.ts";

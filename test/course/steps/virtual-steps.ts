@@ -6,7 +6,7 @@ import { runEventOf } from "../../../src/course/runner/index.ts";
 import { VirtualHost, type VirtualHostOptions } from "../../../src/course/runner/virtual-host.ts";
 import type { Attempt } from "../../../src/course/steps/attempt.ts";
 import { STEPS, type Step } from "../../../src/course/steps/index.ts";
-import { decideVerdict } from "../../../src/course/steps/judgement.ts";
+import { decideVerdict } from "../../../src/course/steps/step-verdict.ts";
 import { StepWorld } from "../../../src/course/steps/step-world.ts";
 import type { TraceEvent } from "../../../src/lab/trace/index.ts";
 import { Codec, DIALECTS, type DialectName } from "../planted/dialects.ts";

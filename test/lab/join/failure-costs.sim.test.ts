@@ -2,9 +2,9 @@
 // never reach, or exempt from their checks. The system's safety rules apply to these runs too.
 import assert from "node:assert/strict";
 import { WatchedDirectory } from "../../../src/lab/join/directory.ts";
+import { idOn } from "../../../src/lab/join/episode-context.ts";
 import type { JoinMachine } from "../../../src/lab/join/machine.ts";
 import { awaitRecovery } from "../../../src/lab/join/recovery.ts";
-import { idOn } from "../../../src/lab/join/scene.ts";
 import type { JoinStage } from "../../../src/lab/join/stage.ts";
 import { checkThroughout, type VirtualWait } from "../../../src/lab/join/waiting.ts";
 import { episode } from "./episode.ts";

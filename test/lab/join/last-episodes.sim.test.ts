@@ -2,9 +2,9 @@
 // members. The seed chooses only the affected members and the delays.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { EpisodeKind, JoinCounterName } from "../../../src/lab/join/coverage-counters.ts";
 import { simulateJoinSeed } from "../../../src/lab/join/index.ts";
 import type { JoinPlan } from "../../../src/lab/join/plan.ts";
-import type { EpisodeKind, JoinCounterName } from "../../../src/lab/join/situations.ts";
 import { searchSeeds } from "../../support/seed-range.ts";
 import { THREE_CALM_HOSTS } from "./calm-plan.ts";
 

@@ -3,9 +3,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { JoinCounterName } from "../../../src/lab/join/coverage-counters.ts";
 import { simulateJoinSeed } from "../../../src/lab/join/index.ts";
 import type { JoinPlan } from "../../../src/lab/join/plan.ts";
-import type { JoinCounterName } from "../../../src/lab/join/situations.ts";
 import { searchSeeds } from "../../support/seed-range.ts";
 import { THREE_CALM_HOSTS } from "./calm-plan.ts";
 

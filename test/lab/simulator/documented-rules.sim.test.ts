@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { emptyJoinCounts } from "../../../src/lab/join/situations.ts";
+import { emptyJoinCounts } from "../../../src/lab/join/coverage-counters.ts";
 import { RULE_FAMILIES } from "../../../src/lab/rules/table.ts";
 
 const page = readFileSync(new URL("../../../docs/internals/simulator.md", import.meta.url), "utf8");

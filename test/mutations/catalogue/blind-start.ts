@@ -19,7 +19,9 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     name: "identity-moved-with-the-rest",
     kind: "L",
     does: "a removed member's identity file is quarantined together with its store instead of last",
-    patches: [{ file: "src/server/identity/move-aside.ts", find: "except: [identity, wal]", replace: "except: [wal]" }],
+    patches: [
+      { file: "src/server/identity/move-to-quarantine.ts", find: "except: [identity, wal]", replace: "except: [wal]" },
+    ],
   },
   {
     name: "log-noted-before-created",

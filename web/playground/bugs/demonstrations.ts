@@ -1,8 +1,8 @@
 // The scripted runs of the "Break it" panel. Each runs five Raft nodes with just the faults that are needed to expose
 // an injected bug.
 import { defaultSettings, type Scenario } from "../../../src/lab/simulator/index.ts";
-import { parseActions } from "../acts.ts";
 import { type Plan, planKey } from "../plan.ts";
+import { parseActions } from "../user-actions.ts";
 
 export interface Demonstration {
   /** See planted-bugs.ts. */
@@ -18,7 +18,7 @@ export interface Demonstration {
   readonly withoutBug: readonly Step[];
 }
 
-/** A time in virtual ms, and its caption. test/web/playground-harm.e2e.test.ts checks each against the trace. */
+/** A time in virtual ms, and its caption. test/web/playground-anomalies.e2e.test.ts checks each against the trace. */
 export type Step = readonly [at: number, text: string];
 
 const NODES = ["n1", "n2", "n3", "n4", "n5"];

@@ -1,5 +1,5 @@
 // The first election of a cluster.
-import { parseActions } from "../acts.ts";
+import { parseActions } from "../user-actions.ts";
 import type { Lesson } from "./lesson.ts";
 
 export const election: Lesson = {

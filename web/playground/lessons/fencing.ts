@@ -1,5 +1,5 @@
 // Fencing: the holder of a lock stalls, loses the lock, and writes late.
-import { parseActions } from "../acts.ts";
+import { parseActions } from "../user-actions.ts";
 import type { Lesson } from "./lesson.ts";
 
 export const fencing: Lesson = {

@@ -1,5 +1,5 @@
 // Figure 8 of the Raft paper: an entry of an older term is on a majority of disks, and is lost all the same.
-import { parseActions } from "../acts.ts";
+import { parseActions } from "../user-actions.ts";
 import { type Lesson, withSingleEntries } from "./lesson.ts";
 
 export const figure8: Lesson = {

@@ -1,9 +1,10 @@
 // A lesson in progress. It plays the story up to a question, holds time there until the visitor answers, and then plays
 // the outcome. A lesson's texts are true of its own run only. As soon as the playground shows another run, the phase is
 // "left", and no text or answer applies.
-import { describeAction, formatAction, type UserAction } from "../acts.ts";
+
 import { type Plan, planKey } from "../plan.ts";
 import type { Guide, Playground } from "../playground.ts";
+import { describeAction, formatAction, type UserAction } from "../user-actions.ts";
 import type { Caption, Lesson, LessonQuestion } from "./lesson.ts";
 
 /** The part of a lesson's state that a link keeps. */

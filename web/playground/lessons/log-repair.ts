@@ -1,5 +1,5 @@
 // Log repair: a leader that was cut off holds entries that never committed.
-import { parseActions } from "../acts.ts";
+import { parseActions } from "../user-actions.ts";
 import type { Lesson } from "./lesson.ts";
 
 export const logRepair: Lesson = {

@@ -1,5 +1,5 @@
 // A split vote: two candidates in the same term, and neither wins.
-import { parseActions } from "../acts.ts";
+import { parseActions } from "../user-actions.ts";
 import type { Lesson } from "./lesson.ts";
 
 export const splitVote: Lesson = {

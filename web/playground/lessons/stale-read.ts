@@ -1,5 +1,5 @@
 // A deposed leader still stores the old value, and doesn't serve it.
-import { parseActions } from "../acts.ts";
+import { parseActions } from "../user-actions.ts";
 import type { Lesson } from "./lesson.ts";
 
 export const staleRead: Lesson = {

@@ -1,7 +1,6 @@
 // The action bar below the stage: a few suggested actions, or all actions on the selection.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { parseAction, type UserAction } from "../acts.ts";
 import type { Playground } from "../playground.ts";
 import type { MessageChip, Moment } from "../stage/moment.ts";
 import {
@@ -14,6 +13,7 @@ import {
   type Suggestion,
   suggestionsFor,
 } from "../suggestions.ts";
+import { parseAction, type UserAction } from "../user-actions.ts";
 
 export interface ActionBarProps {
   readonly playground: Playground;

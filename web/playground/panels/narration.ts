@@ -2,8 +2,8 @@
 // which takes precedence over ordinary events.
 import { useMemo } from "preact/hooks";
 import { type Headline, headline, type Story, violationStory } from "../../../src/lab/explain/index.ts";
+import { type Anomaly, findAnomalies } from "../bugs/anomalies.ts";
 import { demonstrationOf, stepsOf } from "../bugs/demonstrations.ts";
-import { type Anomaly, findAnomalies } from "../bugs/harm.ts";
 import type { Plan } from "../plan.ts";
 import type { Playground } from "../playground.ts";
 import { withoutHousekeeping } from "../stage/log-columns.ts";

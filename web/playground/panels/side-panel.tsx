@@ -12,7 +12,6 @@ import {
 } from "../../../src/lab/explain/index.ts";
 import { Causes } from "../../shared/causes.tsx";
 import { PhraseText } from "../../shared/words.tsx";
-import { describeAction } from "../acts.ts";
 import { demonstrationOf } from "../bugs/demonstrations.ts";
 import { plantedBugs } from "../bugs/planted-bugs.ts";
 import { planKey } from "../plan.ts";
@@ -20,6 +19,7 @@ import type { Branch, Playground } from "../playground.ts";
 import { isHousekeeping } from "../stage/log-columns.ts";
 import { candidateOf, type Moment } from "../stage/moment.ts";
 import type { Selection } from "../suggestions.ts";
+import { describeAction } from "../user-actions.ts";
 import { relativeTime } from "./relative-time.ts";
 import { type RunFiles, RunSettingsPanel } from "./run-settings.tsx";
 

@@ -6,9 +6,9 @@ import { paintAxis, paintCursor } from "../../shared/timeline/axis.ts";
 import { laneY, paintLanes } from "../../shared/timeline/lanes.ts";
 import { font } from "../../shared/timeline/shapes.ts";
 import { msAt, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
-import { describeAction, formatAction, type UserAction } from "../acts.ts";
 import { demonstrationOf } from "../bugs/demonstrations.ts";
 import type { Playground } from "../playground.ts";
+import { describeAction, formatAction, type UserAction } from "../user-actions.ts";
 
 /** The width of the members' names, left of the lanes. */
 const NAMES_WIDTH = 92;

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Recording } from "../../../src/lab/explain/index.ts";
-import type { Anomaly } from "../bugs/harm.ts";
+import type { Anomaly } from "../bugs/anomalies.ts";
 import { lockRemarksAt, type Request } from "./requests.ts";
 
 /** Only the newest requests fit. */

@@ -7,13 +7,13 @@ import { entryStatusOf } from "../../shared/log-entry.ts";
 import { Entry } from "../../shared/log-row.tsx";
 import { MemberLabel } from "../../shared/member-label.tsx";
 import { termColour } from "../../shared/term-colour.ts";
-import type { Anomaly } from "../bugs/harm.ts";
+import type { Anomaly } from "../bugs/anomalies.ts";
 import type { Selection } from "../suggestions.ts";
 import { columnsFor, formatIndexRange, isHousekeeping, type LogColumn } from "./log-columns.ts";
 import { type MessageChip, type Moment, roleOf } from "./moment.ts";
 import { NetworkView, type NetworkViewProps } from "./network.tsx";
-import { type StatusNote, statusNoteFor } from "./remarks.ts";
 import type { Request } from "./requests.ts";
+import { type StatusNote, statusNoteFor } from "./status-notes.ts";
 
 export interface StageProps {
   readonly moment: Moment;

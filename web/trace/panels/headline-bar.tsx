@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { type Diagnosis, type Headline, headline, type Recording, type Story } from "../../../src/lab/explain/index.ts";
 import { PhraseText } from "../../shared/words.tsx";
-import { electionsOf } from "../moment.ts";
+import { electionsOf } from "../event-state.ts";
 import type { Progress } from "../read/read-trace.ts";
 import { sentence } from "../sentence.ts";
 import type { LoadedTrace } from "../use-reading.ts";

@@ -3,7 +3,7 @@ import type { Recording } from "../../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../../src/lab/trace/index.ts";
 import type { TimeRange } from "../../shared/timeline/time-scale.ts";
 import { isAbout, isSteppingStop } from "../event-line.ts";
-import { electionsOf } from "../moment.ts";
+import { electionsOf } from "../event-state.ts";
 import type { MessageIndex } from "./message-index.ts";
 
 export type Goal = "event" | "election" | "commit" | "violation";

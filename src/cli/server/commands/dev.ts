@@ -7,7 +7,7 @@ import { buildSiteIfStale } from "../../../platform/package/site/index.ts";
 import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { type ClusterPlan, DevCluster, planCluster, portsFrom, prepareCluster } from "../../../server/dev/index.ts";
 import { ConfigError, integer, listOf } from "../../flags.ts";
-import { gettingStartedText } from "../what-to-try.ts";
+import { gettingStartedText } from "../getting-started.ts";
 
 interface DevFlags {
   readonly dataDir: string;

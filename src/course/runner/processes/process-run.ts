@@ -1,7 +1,7 @@
 // Runs one config on real processes, re-reads any keys that returned wrong values, and grades and diagnoses the result.
 import { type Cause, diagnoseInSteps, Recording, textWithStderr } from "../../../lab/explain/index.ts";
 import type { CourseConfig } from "../config/config.ts";
-import { gradeRun, type RunGrade, toVerdictEvent } from "../result/judgement.ts";
+import { gradeRun, type RunGrade, toVerdictEvent } from "../result/grade-run.ts";
 import type { RunResult } from "../result/result.ts";
 import { runEventOf } from "../run-event.ts";
 import { CourseWorld, type RunProgress } from "../world/world.ts";

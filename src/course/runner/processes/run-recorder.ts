@@ -14,7 +14,7 @@ import {
 } from "../../log/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import type { LineProtocol } from "./line-protocol.ts";
-import { StderrTraceFilter } from "./traced-errors.ts";
+import { StderrTraceFilter } from "./stderr-trace-filter.ts";
 
 /** Without --trace, longer messages keep only their scalar fields: some replicas send their whole log each time. */
 const BODY_BYTES_MAX = 2000;

@@ -8,8 +8,8 @@
 // nothing. After n3 rejects a vote request in term 3, it has no leader until it receives an append in term 3.
 import { listText } from "../../../lab/explain/index.ts";
 import { type CourseAddress, NO_LEADER } from "../../protocol.ts";
+import type { PeerMessageInfo } from "./classify-message.ts";
 import { quoted } from "./message.ts";
-import type { PeerMessageInfo } from "./peer-meaning.ts";
 
 interface View {
   readonly term: number;

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../../base/index.ts";
 import type { JsonObject, ParsedDatagram } from "../../protocol.ts";
+import { classifyMessage } from "./classify-message.ts";
 import { MaelstromLines } from "./lines.ts";
-import { classifyMessage } from "./peer-meaning.ts";
 import { MAELSTROM_PROTOCOL } from "./protocol.ts";
 
 const VALUE = 700_001;

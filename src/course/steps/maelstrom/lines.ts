@@ -14,10 +14,10 @@ import {
   type RequestDatagram,
 } from "../../protocol.ts";
 import type { LineProtocol, ParsedLine } from "../../runner/processes/line-protocol.ts";
+import { classifyMessage } from "./classify-message.ts";
 import { decodeWords, textOfBytes } from "./encoded-text.ts";
 import { Leadership } from "./leadership.ts";
 import { type Answer, type Message, parseAnswer, parseLine, quoted } from "./message.ts";
-import { classifyMessage } from "./peer-meaning.ts";
 import { reword } from "./words.ts";
 
 interface SentRequest {

@@ -8,11 +8,11 @@ import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import { Health } from "../../../protocol/etcd/proto/index.ts";
 import type { Access, AuthRefusal, Principal } from "../../auth/index.ts";
 import { clientProfileOf } from "../client-profile.ts";
+import { tooManyFieldsError } from "../field-limit.ts";
 import type { Member } from "../member.ts";
 import { type AuthRequirement, methodPropertiesOf } from "../methods.ts";
 import { firstCatchUpError } from "../rejection.ts";
 import { type BoundMethod, type Call, unlessCancelled } from "../service.ts";
-import { tooManyFieldsError } from "../wide-requests.ts";
 import {
   type Caller,
   type CallerOptions,

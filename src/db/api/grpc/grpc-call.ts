@@ -13,6 +13,7 @@ import {
   type StreamListener,
 } from "../../../protocol/http2/index.ts";
 import { drainWithTimeout } from "../drain-timeout.ts";
+import { NARROW_FIELDS_MAX } from "../field-limit.ts";
 import { type ApiHost, DELAY_MS_MAX } from "../host.ts";
 import { NotCapableError } from "../rejection.ts";
 import {
@@ -27,7 +28,6 @@ import {
   type Responses,
   UNCHUNKED_BYTES_MAX,
 } from "../service.ts";
-import { NARROW_FIELDS_MAX } from "../wide-requests.ts";
 import { decodeRequest, exceedsFieldCount } from "./decode-request.ts";
 import { OK_TRAILERS, RESPONSE_HEADERS, statusTrailers } from "./header-blocks.ts";
 import { RequestQueue } from "./request-queue.ts";

@@ -13,7 +13,7 @@ import { listOnce } from "./listings.ts";
 import { mixCallsOnce } from "./mixed-calls.ts";
 import { overlapOnce } from "./overlaps.ts";
 import { queueOnce } from "./queue-services.ts";
-import { testRecipeOnce } from "./recipe-tours.ts";
+import { testRecipeOnce } from "./recipe-scenarios.ts";
 import { shareStreamOnce } from "./watch-streams.ts";
 import { watchOnce } from "./watches.ts";
 

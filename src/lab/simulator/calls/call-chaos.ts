@@ -4,9 +4,9 @@ import { NO_SUCH_USER, ROOT } from "../../../db/auth/index.ts";
 import type { CallPorts } from "../database/observer.ts";
 import type { ChaosPorts, SystemFaults } from "../system.ts";
 import type { CallRequest } from "./call.ts";
-import { randomAuthSetup, USER_NAMES } from "./draw-auth.ts";
-import { type CallGeneratorContext, COMMANDS, randomCall } from "./draw-calls.ts";
-import { randomBulkPut } from "./draw-requests.ts";
+import { randomAuthSetup, USER_NAMES } from "./random-auth.ts";
+import { type CallGeneratorContext, COMMANDS, randomCall } from "./random-calls.ts";
+import { randomBulkPut } from "./random-requests.ts";
 
 /** The interval between the commands that enable authentication, and the delay before that setup is retried. */
 const SETUP_STEP_MS = 5;

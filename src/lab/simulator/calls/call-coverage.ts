@@ -4,8 +4,8 @@ import type { AuthRefusal } from "../../../db/auth/index.ts";
 import type { RequestOp } from "../../../db/mvcc/index.ts";
 import type { MemberCommand } from "../../../db/replica/index.ts";
 import type { Query } from "./call.ts";
-import { AUTH_CHANGES } from "./draw-auth.ts";
-import { ALARM_TYPES, COMMANDS, QUERIES } from "./draw-calls.ts";
+import { AUTH_CHANGES } from "./random-auth.ts";
+import { ALARM_TYPES, COMMANDS, QUERIES } from "./random-calls.ts";
 import {
   COMPARE_TARGETS,
   DELETE_OPTIONS,
@@ -15,7 +15,7 @@ import {
   PUT_OPTIONS,
   RANGE_OPTIONS,
   WATCH_OPTIONS,
-} from "./draw-requests.ts";
+} from "./random-requests.ts";
 
 const AUTH_REFUSALS: Record<AuthRefusal, null> = {
   "not-enabled": null,

@@ -16,8 +16,8 @@ import { conflictIn, deletesOwnPut } from "../model/txn-conflicts.ts";
 import { electionMs } from "../settings.ts";
 import { type CallCommand, type CallRequest, decodeCall, type MemberCall, type Query } from "./call.ts";
 import { type CallSituation, countersForCall, countersForRefusal } from "./call-coverage.ts";
-import { QUERIES } from "./draw-calls.ts";
 import { type CallContext, Queries } from "./queries.ts";
+import { QUERIES } from "./random-calls.ts";
 
 type LeaseQuery = Extract<Query, { readonly id: LeaseId }>;
 

@@ -11,7 +11,7 @@ import type { ChaosPorts, SystemFaults } from "../system.ts";
 import type { World } from "../world.ts";
 import { perform } from "./actions.ts";
 import { crashFields, randomCrash } from "./choices.ts";
-import { CombinedFaults } from "./coincidences.ts";
+import { CombinedFaults } from "./combined-faults.ts";
 import type { Action, Decision, UntimedAction } from "./decisions.ts";
 import { exponential, logUniform } from "./distributions.ts";
 import { Load } from "./load.ts";

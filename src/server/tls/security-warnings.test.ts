@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { loadConfig } from "../config/server-config.ts";
-import { securityWarnings } from "./weaknesses.ts";
+import { securityWarnings } from "./security-warnings.ts";
 
 const weaknesses = (...flags: string[]) => securityWarnings(loadConfig(flags, {}).config).join("\n");
 

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";
 import { dataLayout } from "./layout.ts";
-import { moveToQuarantine, quarantinePath } from "./move-aside.ts";
+import { moveToQuarantine, quarantinePath } from "./move-to-quarantine.ts";
 
 test("quarantine moves the identity file last, after a sync, so that a crash never orphans data", async () => {
   const layout = dataLayout({ dataDir: temporaryDirectory(), walDir: undefined });

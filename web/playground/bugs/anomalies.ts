@@ -10,8 +10,8 @@ import {
   valueText,
 } from "../../../src/lab/explain/index.ts";
 import { RunState } from "../../../src/lab/trace/index.ts";
-import { formatList } from "../acts.ts";
 import { contactedMember } from "../stage/requests.ts";
+import { formatList } from "../user-actions.ts";
 
 export type Anomaly = {
   /** The first event at which the failure is visible. */

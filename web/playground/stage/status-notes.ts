@@ -1,7 +1,7 @@
 // The status note next to a member's log: a failure, a lost disk, a vote count, or the replica count of the last entry.
 import type { TracedReplica, TraceEntry } from "../../../src/lab/trace/index.ts";
 import { entryStatusOf } from "../../shared/log-entry.ts";
-import { type Anomaly, writeText } from "../bugs/harm.ts";
+import { type Anomaly, writeText } from "../bugs/anomalies.ts";
 import { isHousekeeping } from "./log-columns.ts";
 import { type Moment, roleOf } from "./moment.ts";
 

@@ -97,7 +97,7 @@ function withCalls(prng: Prng, settings: RunSettings): RunSettings {
 }
 
 /**
- * Enables delayed responses and stalled disks (see faults/coincidences.ts). Database runs enable them more often,
+ * Enables delayed responses and stalled disks (see faults/combined-faults.ts). Database runs enable them more often,
  * because they have more variants of both.
  */
 function withCombinedFaults(prng: Prng, settings: RunSettings): RunSettings {

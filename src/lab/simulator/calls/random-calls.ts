@@ -3,7 +3,7 @@ import type { Prng } from "../../../base/index.ts";
 import type { AlarmType, MemberCommand } from "../../../db/replica/index.ts";
 import { attributesOf } from "../database/commands.ts";
 import type { InternalCommandType, MemberCall, Plain, Query } from "./call.ts";
-import { AUTH_CHANGES } from "./draw-auth.ts";
+import { AUTH_CHANGES } from "./random-auth.ts";
 import {
   type GeneratorContext,
   namesOf,
@@ -18,7 +18,7 @@ import {
   randomRevision,
   randomTxn,
   randomWatch,
-} from "./draw-requests.ts";
+} from "./random-requests.ts";
 
 export interface CallGeneratorContext extends GeneratorContext {
   /** The machines that have never been members. */

@@ -2,7 +2,7 @@
 import { decodeText } from "../../../base/index.ts";
 import { type AuthChange, type AuthState, type KeyPermission, PERMISSION_TYPES, ROOT } from "../../../db/auth/index.ts";
 import type { Plain } from "./call.ts";
-import { type GeneratorContext, randomRangeEnd, WRITTEN_KEYS } from "./draw-requests.ts";
+import { type GeneratorContext, randomRangeEnd, WRITTEN_KEYS } from "./random-requests.ts";
 
 /** The users besides root. The first two are created at the start, with the first two roles. */
 export const USER_NAMES = ["bea", "cy", "dé"];
