@@ -91,14 +91,16 @@ for (const [rule, node, step] of broken) {
     const before = observe(raft);
     checkInvariants(raft, before);
     step(raft);
-    assert.throws(() => checkInvariants(raft, before), { message: rule });
+    assert.throws(() => checkInvariants(raft, before), { message: `invariant violated: ${rule}` });
   });
 }
 
 test("checkInvariants enforces: the commit index never decreases", () => {
   const raft = follower();
   const before: Observed = { ...observe(raft), commitIndex: 1 };
-  assert.throws(() => checkInvariants(raft, before), { message: "the commit index never decreases" });
+  assert.throws(() => checkInvariants(raft, before), {
+    message: "invariant violated: the commit index never decreases",
+  });
 });
 
 test("checkInvariants forbids log truncation only for a node that remains leader (§5.3)", () => {
@@ -107,7 +109,7 @@ test("checkInvariants forbids log truncation only for a node that remains leader
   appendAsLeader(raft, { type: "no-op" });
   const before = observe(raft);
   raft.stateMachine.log.truncateFrom(2);
-  assert.throws(() => checkInvariants(raft, before), { message: rule });
+  assert.throws(() => checkInvariants(raft, before), { message: `invariant violated: ${rule}` });
   assert.doesNotThrow(() => checkInvariants(raft, { ...before, role: "candidate" }));
   becomeFollower(raft, { term: raft.voting.currentTerm, leader: undefined });
   assert.doesNotThrow(() => checkInvariants(raft, before));

@@ -1,5 +1,5 @@
 // Interprets a scenario file, which consists of blocks of commands, each followed by `----` and the expected trace.
-import { assert } from "../../../src/base/index.ts";
+import { assert, invariantOf } from "../../../src/base/index.ts";
 import type { Entry, MembershipChange, ProposeResult, RaftNode, RequestResult } from "../../../src/raft/index.ts";
 import { textOfEntry, textOfMembership, textOfRole } from "./notation.ts";
 import { ScenarioCluster } from "./scenario-cluster.ts";
@@ -48,7 +48,7 @@ class Scenario {
     try {
       command(words);
     } catch (error) {
-      throw new Error(`line ${lineNumber}: ${line}: ${error instanceof Error ? error.message : error}`, {
+      throw new Error(`line ${lineNumber}: ${line}: ${error instanceof Error ? invariantOf(error) : error}`, {
         cause: error,
       });
     }
