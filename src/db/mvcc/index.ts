@@ -36,7 +36,7 @@ export type { LeaseTtl } from "./lessor.ts";
 export type { DeferredHash } from "./pending-hash.ts";
 export type { ChunkLimits, RangeCursor } from "./range.ts";
 export * from "./requests.ts";
-export { RESTORED_REVISION_MAX } from "./revision.ts";
+export { RESTORED_REVISION_MAX, revisionKey } from "./revision.ts";
 export { findingDamage } from "./row-damage.ts";
 export { type SnapshotFault, SnapshotLoader } from "./snapshot.ts";
 export { STEP_UNITS, StepBudget } from "./step-budget.ts";

@@ -5,7 +5,7 @@ import path from "node:path";
 import { mock, test } from "node:test";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
 import { Prng, runAllSteps, type Steps } from "../../../base/index.ts";
-import { revisionKey } from "../../mvcc/revision.ts";
+import { revisionKey } from "../../mvcc/index.ts";
 import { openingIntact } from "../../replica/index.ts";
 import { EngineDirectory } from "../store/engine-directory.ts";
 import { prefetching } from "./prefetch.ts";
