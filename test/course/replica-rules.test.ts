@@ -10,7 +10,7 @@ const { quietMs } = courseSettings;
 test("course replicas stay silent during the quiet period, and elect a leader before clients start", () => {
   const cluster = new Cluster();
   cluster.run(quietMs);
-  assert.ok(quietMs >= 2_000);
+  assert.ok(quietMs >= 4_300, "replicas may start as far apart as in earlier releases");
   assert.deepEqual(cluster.sent, []);
   cluster.runUntil(() => cluster.leader() !== "", 4_700 - quietMs);
   assert.ok(cluster.sent.length < 60, `${cluster.sent.length} messages for one election`);

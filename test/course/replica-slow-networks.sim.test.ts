@@ -56,6 +56,21 @@ test("course replicas keep serving if each process runs for only 10 ms between p
   }
 });
 
+test("messages that are held back do not slow down the retries of the course replica", () => {
+  const config = generatedConfig("reordered", { ...workload, faults: { reorder: 0.3, reorder_ms: 500 } });
+  for (const seed of chosenSeeds(2))
+    assert.ok(Number(runSafely(config, seed).statistics.endToEndLatency.median) < 60, replay(seed));
+});
+
+test("a restarted course leader remembers the responses that no follower has heard of", () => {
+  const events = [3, 6].flatMap((time) => [
+    { type: "kill", replica: "leader", time },
+    { type: "restart", time: time + 0.1 },
+  ]);
+  const config = generatedConfig("restarts", { ...workload, requests: 200, events });
+  for (const seed of chosenSeeds(2)) assert.equal(runSafely(config, seed).statistics.duplicates, 0, replay(seed));
+});
+
 /** Runs a config, and asserts that every response was correct and that the history is linearizable. */
 function runSafely(config: CourseConfig, seed: string): RunResult {
   const result = runOwnReplica(config, { seed });

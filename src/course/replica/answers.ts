@@ -33,7 +33,7 @@ export class Answers {
   /** How long after the start of a term the leader waits for missing reports before it answers puts in doubt. */
   readonly #doubtMs: number;
   #answered: Answered;
-  #witnessed: Answered;
+  #confirmed: Answered;
   /** Applied puts that are not known to be answered, in log order. */
   #open: AppliedPut[] = [];
   #term = 0;
@@ -59,7 +59,7 @@ export class Answers {
     this.#others = others;
     this.#doubtMs = doubtMs;
     this.#answered = answered;
-    this.#witnessed = answered;
+    this.#confirmed = answered;
   }
 
   /** The current record. */
@@ -68,12 +68,17 @@ export class Answers {
   }
 
   /**
-   * The part of the record that other replicas have reported. Only this part may be persisted. A leader marks a put as
-   * answered before the response has left its process. If it crashed in between and remembered the mark, the put would
-   * never be answered. It is a new object after each change.
+   * The part of the record that other replicas or `confirmSent` have confirmed. Only this part may be persisted. A leader
+   * marks a put as answered before the response has left its process. If it crashed in between and remembered the mark,
+   * the put would never be answered. It is a new object after each change.
    */
-  get witnessed(): Answered {
-    return this.#witnessed;
+  get confirmed(): Answered {
+    return this.#confirmed;
+  }
+
+  /** Adds an earlier record to `confirmed`, because its responses have left this process. */
+  confirmSent(sent: Answered): void {
+    this.#confirmed = merge(this.#confirmed, sent);
   }
 
   /** Whether an applied put may be unanswered. */
@@ -101,7 +106,7 @@ export class Answers {
   hear(from: CourseAddress, report: AnsweredReport): void {
     if (report.term === this.#term) this.#reporters.add(from);
     this.#answered = merge(this.#answered, report);
-    this.#witnessed = merge(this.#witnessed, report);
+    this.#confirmed = merge(this.#confirmed, report);
     this.#open = this.#open.filter(({ index }) => !covers(this.#answered, index));
   }
 

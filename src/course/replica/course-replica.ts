@@ -104,6 +104,8 @@ export class CourseReplica {
   /** The fraction of a tick that Raft has not been given yet; see #tickRaft. */
   #partialTick = 0;
   #outgoing: Outgoing[] = [];
+  /** The record of answered puts at an earlier tick. A tick later, its responses have been sent. */
+  #sending: { readonly answered: Answered; readonly at: number } | undefined;
 
   constructor(options: CourseReplicaOptions) {
     const { id, others, seed, now, restored, persist, log, settings = courseSettings } = options;
@@ -118,7 +120,7 @@ export class CourseReplica {
       now,
     );
     this.#answers = new Answers({ others, doubtMs: settings.doubtMs, answered: restored?.answered });
-    this.#persistedAnswered = this.#answers.witnessed;
+    this.#persistedAnswered = this.#answers.confirmed;
     this.#bySilence = this.#others;
     const isFirstStart = restored?.hardState === undefined;
     this.#quietUntil = isFirstStart ? now + settings.quietMs : now;
@@ -145,6 +147,7 @@ export class CourseReplica {
   /** One tick of settings.raft.tickMs has passed. */
   tick(now: number): void {
     if (now < this.#quietUntil) return;
+    this.#confirmSent(now);
     if (!this.#givesWay(now)) this.#tickRaft(now);
     this.#pingLeader(now);
     if (this.#search.isElectionDue(now) && !this.#givesWay(now)) this.#campaign(now);
@@ -182,7 +185,8 @@ export class CourseReplica {
   #tickRaft(now: number): void {
     const { raft, resendTicksMax } = this.#settings;
     const roundTripTicks = this.#roundTrip.ms / raft.tickMs;
-    this.#node.setResendTicks(Math.max(raft.resendTicks, Math.min(Math.ceil(1.5 * roundTripTicks), resendTicksMax)));
+    const shortestTicks = this.#roundTrip.shortestMs / raft.tickMs;
+    this.#node.setResendTicks(Math.max(raft.resendTicks, Math.min(Math.ceil(1.5 * shortestTicks), resendTicksMax)));
     const timeoutTicks = Math.max(raft.electionTimeoutTicks, roundTripsPerElectionTimeout * roundTripTicks);
     this.#partialTick += raft.electionTimeoutTicks / timeoutTicks;
     if (this.#partialTick < 1) return;
@@ -444,9 +448,17 @@ export class CourseReplica {
     for (const id of mostUpToDateFirst.slice(0, copies)) this.#sendPeer(id, undefined, now);
   }
 
+  #confirmSent(now: number): void {
+    if (this.#sending !== undefined) {
+      if (this.#outgoing.length > 0 || now - this.#sending.at < this.#settings.raft.tickMs) return;
+      this.#answers.confirmSent(this.#sending.answered);
+    }
+    this.#sending = { answered: this.#answers.answered, at: now };
+  }
+
   /** Persists the record of answered puts if it has changed, so that a restart causes no duplicate responses. */
   #persistAnswered(): void {
-    const answered = this.#answers.witnessed;
+    const answered = this.#answers.confirmed;
     if (answered === this.#persistedAnswered) return;
     this.#persistedAnswered = answered;
     this.#persist({ answered });

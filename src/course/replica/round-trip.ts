@@ -29,6 +29,11 @@ export class RoundTrip {
     return this.#ms;
   }
 
+  /** The shortest recent round trip. After it, a retry can overtake a message that is held back. */
+  get shortestMs(): number {
+    return Math.min(this.#ms, ...this.#samplesMs);
+  }
+
   /**
    * Records the arrival of a message. Except for the first, a sample counts only once the next one is taken, so that a
    * late message can't make itself look punctual.

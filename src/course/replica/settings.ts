@@ -41,9 +41,9 @@ export interface ReplicaSettings {
 
 /** What `3700kvstore` runs with. */
 export const courseSettings: ReplicaSettings = {
-  // Replicas may start this far apart. Clients start 5 s after the simulator, which leaves 2 s for starting the
-  // process and for an election on a slow network.
-  quietMs: 3_000,
+  // Replicas may start this far apart. Clients start 5 s after the simulator, which leaves 0.7 s for starting the
+  // process and for an election.
+  quietMs: 4_300,
   searchTimeoutMs: 100,
   askMs: 40,
   handOverMs: 350,
