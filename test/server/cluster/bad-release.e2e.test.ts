@@ -14,7 +14,10 @@ function badRelease(): string {
     cpSync(path.join(ROOT, name), path.join(checkout, name), { recursive: true });
   symlinkSync(path.join(ROOT, "node_modules"), path.join(checkout, "node_modules"));
   const file = path.join(checkout, "src/db/mvcc/key-value.ts");
-  writeFileSync(file, readFileSync(file, "utf8").replace("kv.key = reader.bytes()", "kv.key = reader.key()"));
+  const source = readFileSync(file, "utf8");
+  const buggySource = source.replaceAll("reader.next()", "reader.key()");
+  assert.notEqual(buggySource, source, "the bug could not be injected");
+  writeFileSync(file, buggySource);
   return checkout;
 }
 
