@@ -65,7 +65,7 @@ async function startStandaloneServer(config: ServerConfig, options: StartOptions
   if (config.compactionUnderPressure === "off")
     return await startWithReadOnlyFallback(config, options, { hasRoom: true });
   const layout = dataLayout(config);
-  const hasRoom = await reclaimDiskSpace(layout, options.log);
+  const { hasRoom } = await reclaimDiskSpace(layout, options.log);
   return await startWithReadOnlyFallback(
     config,
     { ...options, segmentBytes: reducedSegmentBytes(layout) },
@@ -81,8 +81,9 @@ async function startStandaloneServer(config: ServerConfig, options: StartOptions
 async function startEmbeddedServer(config: ServerConfig, options: StartOptions): Promise<MemberServer> {
   const layout = dataLayout(config);
   await awaitUnlocked(layout, { waitMs: PREDECESSOR_MS });
-  const hasRoom = await reclaimDiskSpace(layout, options.log);
-  const fittedOptions = { ...options, segmentBytes: reducedSegmentBytes(layout) };
+  const { hasRoom, isFilledByOthers } = await reclaimDiskSpace(layout, options.log);
+  // Small segments make room for a compaction. If that cannot help, writes would only stop a member that can serve reads.
+  const fittedOptions = isFilledByOthers ? options : { ...options, segmentBytes: reducedSegmentBytes(layout) };
   return await (config.isAlone
     ? startWithReadOnlyFallback(config, fittedOptions, { hasRoom })
     : startServer(config, fittedOptions));

@@ -28,29 +28,34 @@ const REDUCED_SEGMENT_BYTES = 2 * MIB;
 /** An entry usually takes at most this multiple of its bytes in the store. */
 const STORED_FACTOR = 1.5;
 
-/**
- * Reclaims disk space if less than RESERVE_BYTES is free. Returns false if the store still has no space for the
- * unapplied log entries, so that a normal startup would fail. After a file error it returns true, and leaves the error
- * for the startup to report.
- */
-export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "warn">): Promise<boolean> {
-  if (!existsSync(layout.store) || freeBytes(layout.store) >= RESERVE_BYTES) return true;
+interface DiskState {
+  /** False if the store has no space for the unapplied log entries, so that a normal startup would fail. */
+  readonly hasRoom: boolean;
+  /** Whether the disk would be nearly full even without the store, so that no compaction can help. */
+  readonly isFilledByOthers: boolean;
+}
+
+const NO_KNOWN_SHORTAGE: DiskState = { hasRoom: true, isFilledByOthers: false };
+
+/** Reclaims disk space if less than RESERVE_BYTES is free. It leaves a file error for the startup to report. */
+export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "warn">): Promise<DiskState> {
+  if (!existsSync(layout.store) || freeBytes(layout.store) >= RESERVE_BYTES) return NO_KNOWN_SHORTAGE;
   const bytesBefore = freeBytes(layout.store);
   await using resources = new AsyncDisposableStack();
   try {
     resources.adopt(await lockData(layout), (lock) => lock.release());
     const identity = readIdentity(layout.identity);
-    if (identity === undefined || !identity.logCreated || identity.forked) return true;
-    const neededBytes = await trim(layout, identity, resources);
+    if (identity === undefined || !identity.logCreated || identity.forked) return NO_KNOWN_SHORTAGE;
+    const { neededBytes, storeBytes } = await trim(layout, identity, resources);
     const bytes = freeBytes(layout.store);
     if (bytes > bytesBefore)
       log.warn({ bytesBefore, bytes }, "the disk is nearly full; compacted the log to reclaim space");
-    return bytes >= neededBytes;
+    return { hasRoom: bytes >= neededBytes, isFilledByOthers: bytes + storeBytes < RESERVE_BYTES };
   } catch (error) {
     const kinds = [StorageError, CorruptionError, IncompatibleError, StoreTooLargeError, ServerConfigError];
     if (!isSystemError(error) && !kinds.some((kind) => error instanceof kind)) throw error;
     log.warn({ error: messageOf(error) }, "the disk is nearly full, and no space could be reclaimed");
-    return true;
+    return NO_KNOWN_SHORTAGE;
   }
 }
 
@@ -62,8 +67,12 @@ export function reducedSegmentBytes({ wal }: DataLayout): number | undefined {
   return existsSync(wal) && freeBytes(wal) < RESERVE_BYTES ? REDUCED_SEGMENT_BYTES : undefined;
 }
 
-/** Deletes temporary files, and trims the store and the log. Returns the free bytes that the unapplied entries need. */
-async function trim(layout: DataLayout, identity: MemberIdentity, resources: AsyncDisposableStack): Promise<number> {
+/** Deletes temporary files, and trims the store and the log. `neededBytes` is the space for the unapplied entries. */
+async function trim(
+  layout: DataLayout,
+  identity: MemberIdentity,
+  resources: AsyncDisposableStack,
+): Promise<{ readonly neededBytes: number; readonly storeBytes: number }> {
   const names = existsSync(layout.wal) ? readdirSync(layout.wal) : [];
   for (const file of names.filter(isTemporaryLogFile)) rmSync(path.join(layout.wal, file));
   const engines = resources.adopt(readStores(layout, identity), (stores) => stores.close());
@@ -79,7 +88,7 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
     ...(isTight && { segmentBytes: TIGHT_SEGMENT_BYTES }),
   };
   const { wal, recovered, repairs } = Wal.open(disk, options);
-  if (recovered.created) return 0;
+  if (recovered.created) return { neededBytes: 0, storeBytes: 0 };
   const { capacityBytes } = memoryBudget();
   const opened = runAllSteps(
     recoveringStore({ recovered, engines, firstMembers: identity.firstMembers, capacityBytes }),
@@ -97,7 +106,7 @@ async function trim(layout: DataLayout, identity: MemberIdentity, resources: Asy
   const growthBytes = Math.max(0, STORED_FACTOR * bytes - (bytesOnDisk - bytesInUse));
   // SQLite writes each commit to its WAL first, which cannot use the free pages of the database.
   const walBytes = engines.format === "sqlite" ? STORED_FACTOR * Math.min(bytes, COMMIT_BYTES) : 0;
-  return checkpointBytes + growthBytes + walBytes;
+  return { neededBytes: checkpointBytes + growthBytes + walBytes, storeBytes: bytesOnDisk };
 }
 
 /** Frees the unused end of the last segment, if its copy or the deletion of older segments needs that space. */
