@@ -130,6 +130,7 @@ test("`restoreFrom` restores into an empty directory, even after an interruption
     assert.equal((await db.put("key", "newer", { prevKv: true })).prevKv?.text, expected);
   }
   assert.equal(log().match(/`restoreFrom` is ignored, because .* has data/g)?.length, 1);
+  assert.ok(readdirSync(path.join(dir, "member", "store")).includes("half"), "a file with a foreign name is kept");
 
   const options = { restoreFrom, cluster: await clusterOf("a", "b"), secret: SECRET };
   await using a = await open({ ...options, name: "a" });

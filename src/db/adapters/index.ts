@@ -31,4 +31,5 @@ export { DiskEngine, type DiskEngineOptions } from "./store/disk-engine.ts";
 export { EngineDirectory, removeEngines } from "./store/engine-directory.ts";
 export { OpenViews } from "./store/open-views.ts";
 export type { EngineSizes } from "./store/store-file.ts";
+export { adoptDirectory } from "./store/version-file.ts";
 export { monotonicMs, systemClock } from "./system-clock.ts";

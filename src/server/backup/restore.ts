@@ -7,7 +7,14 @@ import path from "node:path";
 import { pino } from "pino";
 import { AssertionError, messageOf, runAllSteps } from "../../base/index.ts";
 import { NODE_FILES } from "../../db/adapters/files/index.ts";
-import { type DiskEngine, EngineDirectory, NodeDisk, removeEngines, replaceFile } from "../../db/adapters/index.ts";
+import {
+  adoptDirectory,
+  type DiskEngine,
+  EngineDirectory,
+  NodeDisk,
+  removeEngines,
+  replaceFile,
+} from "../../db/adapters/index.ts";
 import { restoreUsers } from "../../db/auth/index.ts";
 import { CLOCK_NOTE, restoredClockNote } from "../../db/member/index.ts";
 import {
@@ -31,6 +38,7 @@ import {
   lockData,
   type MemberIdentity,
   MemberRecord,
+  requireNoEtcdData,
   requireUnused,
 } from "../identity/index.ts";
 import { createPeerQuery } from "../peers/index.ts";
@@ -115,14 +123,19 @@ async function restore(backup: RestoreSource, config: ServerConfig, options: Res
   try {
     if (existsSync(layout.identity))
       throw new ServerConfigError(`${config.dataDir} already has the data of a member; choose a new directory`);
-    if (existsSync(markerFile) && readFileSync(markerFile, "utf8") === layout.wal) discard();
-    requireUnused(config, layout);
+    const wasInterrupted = existsSync(markerFile) && readFileSync(markerFile, "utf8") === layout.wal;
+    if (wasInterrupted) {
+      // The directories were unused at the first attempt, so files that were added since then can stay.
+      discard();
+      requireNoEtcdData(config, layout);
+    } else requireUnused(config, layout);
     await requireSelf(config);
     const initialIdentity = firstIdentity(config, originHashOf(backup, options));
     const identity = { ...initialIdentity, restoreToken: config.initialClusterToken, logCreated: true };
     await requireNeverJoined(identity, config);
     try {
       NODE_FILES.write(markerFile, layout.wal);
+      if (wasInterrupted && existsSync(layout.store)) adoptDirectory(layout.store, identity);
       const { revision, keys } = await fillDirectory(layout, { identity, backup, options });
       if (backup.etcd !== undefined) {
         backup.etcd.requireUnchanged();

@@ -11,7 +11,7 @@ export {
   readIdentity,
   unstartedMember,
 } from "./identity-file.ts";
-export { type DataLayout, dataLayout, isData, requireUnused } from "./layout.ts";
+export { type DataLayout, dataLayout, isData, requireNoEtcdData, requireUnused } from "./layout.ts";
 export { MemberRecord, type VotingBlocker } from "./member-record.ts";
 export { moveToQuarantine, quarantinePath } from "./move-to-quarantine.ts";
 export { deleteProvisionalId, ensureProvisionalId, randomId64, readProvisionalId } from "./provisional-id.ts";

@@ -30,19 +30,25 @@ export function dataLayout({ dataDir, walDir }: Pick<StartConfig, "dataDir" | "w
 /**
  * Checks a directory that has no identity file. Throws ServerConfigError if it contains etcd data or leftover files.
  */
-export function requireUnused(
+export function requireUnused(config: StartConfig, layout: DataLayout, files: FileSystem = NODE_FILES): void {
+  requireNoEtcdData(config, layout, files);
+  const { member, wal, store } = layout;
+  const used = [wal, store].find((directory) => files.exists(directory) && files.list(directory).some(isData));
+  if (used !== undefined)
+    throw new ServerConfigError(
+      `${used} contains files, but ${member} has no identity.json to tell which member they belong to; mount the data directory's disk if it is missing, or else move them away`,
+    );
+}
+
+/** Throws ServerConfigError if the directory contains etcd data. */
+export function requireNoEtcdData(
   { dataDir }: StartConfig,
-  { member, wal, store }: DataLayout,
+  { member }: DataLayout,
   files: FileSystem = NODE_FILES,
 ): void {
   if (files.exists(path.join(member, "snap")))
     throw new ServerConfigError(
       `--data-dir ${dataDir} contains etcd data, which Keelson cannot open; choose an empty directory, and restore an etcd snapshot or copy the keys with a client`,
-    );
-  const used = [wal, store].find((directory) => files.exists(directory) && files.list(directory).some(isData));
-  if (used !== undefined)
-    throw new ServerConfigError(
-      `${used} contains files, but ${member} has no identity.json to tell which member they belong to; mount the data directory's disk if it is missing, or else move them away`,
     );
 }
 

@@ -41,8 +41,13 @@ export function claimDirectory(directory: string, identity: Identity, entries: r
     throw new IncompatibleError(
       `${directory} holds ${foreign} but no file "${VERSION_FILE}": it is not a store of this program`,
     );
-  writeVersion(file, identity, SQLITE_VERSION);
+  adoptDirectory(directory, identity);
   return SQLITE_VERSION;
+}
+
+/** Writes the version file of a new store, whatever else `directory` contains. Throws system errors. */
+export function adoptDirectory(directory: string, identity: Identity): void {
+  writeVersion(path.join(directory, VERSION_FILE), identity, SQLITE_VERSION);
 }
 
 /** Raises the version of `directory` to SQLITE_VERSION, durably. Rejects with system errors. */
