@@ -117,7 +117,7 @@ function summary({ etcd, "large-store": store, redlock }: PerformanceResults, fo
   const legend = rows.some((row) => row.at(-1) === "even")
     ? `"Even" means that neither product won every round. ${measuredOnce}, and count as even if the results differ by less than ${SINGLE_RUN_MARGIN_PERCENT}%.`
     : `${measuredOnce}.`;
-  const peers = [...new Set([etcd.peer, store.peer])].join(" and ");
+  const peers = store.peer === etcd.peer ? etcd.peer : `${etcd.peer} (${store.peer} for ${keys} keys)`;
   const [, locks, unsynced, synced] =
     redlock.rows.find(([name]) => name === "locks per second, 1 caller") ?? assert.fail("no lock rate for 1 caller");
   return [
