@@ -14,10 +14,16 @@
 //
 // An update's callback runs between a response and the next request, so its duration never counts. Waiting calls need
 // no timers, because the calls ahead of them have earlier deadlines.
+//
+// A call keeps its turn while it waits behind a release, and that release may be waiting for earlier increments (see
+// release-order.ts). Such a call must not count against those increments, or they would be sent one per round trip
+// while every later write waits. So the limit across keys ignores exclusive turns, and applies separately to the
+// increments before and after each waiting release. Only one such group can be sent at a time.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
 import { TIMEOUT_FRACTION_MIN } from "../connection/call-limiter.ts";
 import type { Connection } from "../connection/connection.ts";
+import type { ReleaseGate } from "../connection/release-order.ts";
 import { IndeterminateError, isOutage } from "../errors.ts";
 import { withAdvice } from "../kv/limits.ts";
 import { type Linked, LinkedList } from "../linked-list.ts";
@@ -26,8 +32,8 @@ import { within } from "../within.ts";
 
 /** The maximum number of shared turns of one key. */
 const KEY_TURNS_MAX = 100;
-/** While a client has this many turns in progress, each key gets only one turn at a time. */
-const CLIENT_TURNS_MAX = 1000;
+/** While this many shared turns with the same release gate are in progress, each key gets one turn at a time. */
+const GATE_TURNS_MAX = 1000;
 const NEVER_SHARES = (): boolean => false;
 const QUEUE_TIMEOUT_ADVICE =
   "the call timed out in the client's queue for its key, which received no response; it was not applied and can be retried";
@@ -41,8 +47,14 @@ class ResponseWait {
   requestsInFlight = 0;
 }
 
-interface Waiter extends Linked<Waiter> {
+interface QueuedCall {
   readonly canShare: () => boolean;
+  /** The connection's gate when the call joined the queue. */
+  readonly gate: ReleaseGate;
+}
+
+interface Waiter extends Linked<Waiter> {
+  readonly call: QueuedCall;
   /** Removes the call from the list and starts its turn. */
   readonly start: () => void;
 }
@@ -62,8 +74,8 @@ class Queue extends LinkedList<Waiter> {
 export class KeyQueues {
   readonly #connection: Connection;
   readonly #queues = new Map<string, Queue>();
-  /** The number of turns in progress in all queues. */
-  #turns = 0;
+  /** The number of shared turns in progress in all queues, by their calls' gate. */
+  readonly #sharedTurns = new WeakMap<ReleaseGate, number>();
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -92,14 +104,15 @@ export class KeyQueues {
     const signals = [signal, connection.ended];
     const queue = this.#queues.get(name) ?? new Queue();
     this.#queues.set(name, queue);
+    const call = { canShare, gate: connection.releaseGate };
     let isBlocking = canShare === NEVER_SHARES;
     if (isBlocking) queue.blockingCalls++;
     let hasTurn = false;
-    if (queue.first === undefined) hasTurn = this.#tryBeginTurn(queue, canShare());
+    if (queue.first === undefined) hasTurn = this.#tryBeginTurn(queue, call);
     if (!hasTurn) {
       if (queue.blockingCalls > 0) onBlocked?.();
       else if (onBlocked !== undefined) queue.blockListeners.add(onBlocked);
-      hasTurn = await waitForTurn(queue, canShare, signals);
+      hasTurn = await waitForTurn(queue, call, signals);
       if (onBlocked !== undefined) queue.blockListeners.delete(onBlocked);
     }
     const markBlocking = (): void => {
@@ -114,30 +127,35 @@ export class KeyQueues {
       return await action(new QueueTurn({ connection, responseWait, joinedMs, signals, markBlocking }));
     } finally {
       if (isBlocking) queue.blockingCalls--;
-      if (hasTurn) this.#endTurn(name, queue);
+      if (hasTurn) this.#endTurn(name, queue, call);
     }
   }
 
-  #tryBeginTurn(queue: Queue, isShared: boolean): boolean {
+  #tryBeginTurn(queue: Queue, { canShare, gate }: QueuedCall): boolean {
+    const isShared = canShare();
     if (queue.turns > 0) {
       if (!isShared || !queue.isShared) return false;
-      if (queue.turns >= KEY_TURNS_MAX || this.#turns >= CLIENT_TURNS_MAX) return false;
+      if (queue.turns >= KEY_TURNS_MAX || this.#sharedTurnsAt(gate) >= GATE_TURNS_MAX) return false;
       // During an outage, one call at a time probes the cluster. The others stay unsent, so that their outcome is
       // known.
       if (queue.responseWait.outage !== undefined) return false;
     }
     queue.isShared = isShared;
     queue.turns++;
-    this.#turns++;
+    if (isShared) this.#sharedTurns.set(gate, this.#sharedTurnsAt(gate) + 1);
     return true;
   }
 
-  #endTurn(name: string, queue: Queue): void {
+  #sharedTurnsAt(gate: ReleaseGate): number {
+    return this.#sharedTurns.get(gate) ?? 0;
+  }
+
+  #endTurn(name: string, queue: Queue, { gate }: QueuedCall): void {
     queue.turns--;
-    this.#turns--;
+    if (queue.isShared) this.#sharedTurns.set(gate, this.#sharedTurnsAt(gate) - 1);
     while (queue.first !== undefined) {
-      const { start, canShare } = queue.first;
-      if (!this.#tryBeginTurn(queue, canShare())) return;
+      const { start, call } = queue.first;
+      if (!this.#tryBeginTurn(queue, call)) return;
       start();
     }
     if (queue.turns === 0) this.#queues.delete(name);
@@ -145,7 +163,7 @@ export class KeyQueues {
 }
 
 /** Appends a call to the queue. Resolves with true when its turn begins, or with false if a signal aborts first. */
-function waitForTurn(queue: Queue, canShare: () => boolean, signals: TurnContext["signals"]): Promise<boolean> {
+function waitForTurn(queue: Queue, call: QueuedCall, signals: TurnContext["signals"]): Promise<boolean> {
   if (signals.some((signal) => signal?.aborted)) return Promise.resolve(false);
   return new Promise((resolve) => {
     const settle = (hasTurn: boolean): void => {
@@ -154,7 +172,7 @@ function waitForTurn(queue: Queue, canShare: () => boolean, signals: TurnContext
       resolve(hasTurn);
     };
     const listeners = signals.map((signal) => signal && onAbort(signal, () => settle(false)));
-    const waiter: Waiter = { canShare, start: () => settle(true), previous: undefined, next: undefined };
+    const waiter: Waiter = { call, start: () => settle(true), previous: undefined, next: undefined };
     queue.append(waiter);
   });
 }
