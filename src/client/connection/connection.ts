@@ -77,7 +77,7 @@ export interface CallOptions extends Cancellable, QueueOptions {
 export type RequestOptions = CallOptions &
   Pick<Request, "onUnknown" | "onSent" | "onMemberLeft" | "isBackground"> & {
     /** The value of `Connection.releaseGate` when the application started the write. Default: the current value. */
-    readonly releaseGate?: ReleaseGate;
+    readonly releaseGate?: ReleaseGate | undefined;
     /** How long the call has already waited. The part in which no member was reachable counts as dialing. */
     readonly waitedMs?: number;
   };

@@ -98,7 +98,7 @@ export async function deleteRange(
 export async function commitTxn(
   connection: Connection,
   request: MessageInitShape<typeof TxnRequestSchema>,
-  call: Call & Pick<RequestOptions, "kind" | "onUnknown">,
+  call: Call & Pick<RequestOptions, "kind" | "onUnknown" | "releaseGate">,
 ): Promise<TxnResult> {
   const message = encodeTxnRequest(request);
   try {

@@ -10,6 +10,7 @@
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { checkLeniently, is } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
+import type { ReleaseGate } from "../connection/release-order.ts";
 import { errorNameOf } from "../error-names.ts";
 import { isOutage } from "../errors.ts";
 import {
@@ -79,11 +80,15 @@ export async function transaction<T>(
   { signal }: Cancellable,
 ): Promise<T> {
   const backoff = new ConflictBackoff(client, "client.transaction", signal);
+  let releaseGate: ReleaseGate | undefined;
   for (;;) {
     const attempt = new Attempt(client, signal);
     try {
       const result = await attempt.run(action);
-      if (await attempt.commit()) return result;
+      await attempt.finishReads();
+      // A retry keeps the position of the first commit among the client's releases.
+      releaseGate ??= client.connection.releaseGate;
+      if (await attempt.commit(releaseGate)) return result;
     } catch (error) {
       if (!attempt.isCompacted) throw error;
     }
@@ -172,10 +177,13 @@ class Attempt implements ClientTransaction {
     this.#write("tx.delete", key, { value: undefined, operation: op.delete(key) });
   }
 
-  /** Commits the buffered writes. Returns false if a key that was read has changed, or the revision was compacted. */
-  async commit(): Promise<boolean> {
-    // Reads that the function did not await must be validated too, because its result may contain their promises.
+  /** Waits for the reads that the function did not await. The commit must validate them, as the result may use them. */
+  async finishReads(): Promise<void> {
     await Promise.allSettled(this.#pending.values());
+  }
+
+  /** Commits the buffered writes. Returns false if a key that was read has changed, or the revision was compacted. */
+  async commit(releaseGate: ReleaseGate): Promise<boolean> {
     if (this.#isCompacted) return false;
     // A read-only transaction needs no validation, because all its reads used the same revision.
     if (this.#writes.size === 0) return true;
@@ -185,8 +193,9 @@ class Attempt implements ClientTransaction {
     for (const { key, kv } of this.#reads.values()) txn.when(compare.modRevision(key, "=", kv?.modRevision ?? 0));
     for (const { operation } of this.#writes.values()) txn.do(operation);
     const leases = [...this.#writes.values()].map(({ lease }) => lease).filter((lease) => lease !== undefined);
+    const options = { leases, signal: this.#signal, releaseGate };
     try {
-      return (await commitExpiring(this.#client.connection, txn, { leases, signal: this.#signal })).succeeded;
+      return (await commitExpiring(this.#client.connection, txn, options)).succeeded;
     } catch (error) {
       if (!(error instanceof RpcError && errorNameOf(error) === "too-many-operations")) throw error;
       throw withAdvice(error, `keys read by client.transaction: ${this.#reads.size}, written: ${this.#writes.size}`);

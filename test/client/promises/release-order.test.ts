@@ -1,4 +1,4 @@
-// The section "Release order" of docs/reference/client-coordination.md.
+// A release follows the earlier writes of its client, and later writes follow the release.
 import assert from "node:assert/strict";
 import { Prng } from "../../../src/base/index.ts";
 import { type Client, op } from "../../../src/client/index.ts";
@@ -284,4 +284,106 @@ testOnStage("writes that wait for releases keep their positions in a queue of re
   isOver = true;
   await Promise.all(readers);
   assert.ok(readsMeanwhile < 3 * readers.length, `the writes waited for ${readsMeanwhile} reads`);
+});
+
+function times(length: number, call: (index: number) => Promise<unknown>): Promise<unknown> {
+  return Promise.all(Array.from({ length }, (_, index) => call(index)));
+}
+
+const LATER_CALLS: Record<string, (client: Client, index: number) => Promise<unknown>> = {
+  updates: (client, index) => client.update(`later/${index}`, () => "v"),
+  "increments of separate keys": (client, index) => client.increment(`later/${index}`),
+  "increments of a few keys": (client, index) => client.increment(`later/${index % 11}`),
+};
+
+for (const [kind, call] of Object.entries(LATER_CALLS)) {
+  testOnStage(`${kind} behind a release do not slow the increments that it waits for`, async (stage) => {
+    const { other: client } = stage;
+    const lock = await client.lock("name");
+    const calls = [increments(client, 800), lock.release(), times(1100, (index) => call(client, index))];
+    assertTime(await stage.timeOf(Promise.all(calls)), 0, 1000);
+  });
+}
+
+testOnStage("earlier updates that commit behind a release do not slow the increments before it", async (stage) => {
+  const { other: client } = stage;
+  const lock = await client.lock("name");
+  const updates = times(1100, (index) => client.update(`rows/${index}`, () => "v"));
+  assertTime(await stage.timeOf(Promise.all([updates, increments(client, 800), lock.release()])), 0, 1000);
+});
+
+testOnStage("a waiting release does not let the increments of many keys flood the call queue", async (stage) => {
+  const program = stage.program();
+  const { client } = program;
+  await client.increment("n");
+  const lock = await client.lock("name");
+  const backlog = () => times(4000, (index) => client.increment(`counts/${index % 40}`));
+  const { connection } = client;
+  const request = connection.request.bind(connection);
+  let [requests, requestsMax] = [0, 0];
+  connection.request = (...args) => {
+    requestsMax = Math.max(requestsMax, ++requests);
+    return request(...args).finally(() => requests--);
+  };
+  await Promise.all([backlog(), lock.release(), backlog()]);
+  assert.ok(requestsMax < 2100, `${requestsMax} requests existed at once`);
+});
+
+const SLOW_DRAINS: Record<
+  string,
+  (client: Client, think: () => Promise<void>, signal: AbortSignal) => Promise<unknown>
+> = {
+  transaction: (client, think, signal) =>
+    client.transaction(
+      async (tx) => {
+        await tx.get("hits");
+        await think();
+        tx.put("hits", "0");
+      },
+      { signal },
+    ),
+  "transaction with a TTL": (client, think, signal) =>
+    client.transaction(
+      async (tx) => {
+        await Promise.all([tx.get("hits"), tx.get("misses")]);
+        await think();
+        tx.put("misses", "0", { ttlSeconds: 900 });
+      },
+      { signal },
+    ),
+};
+
+for (const [kind, drain] of Object.entries(SLOW_DRAINS)) {
+  testOnStage(`a slow ${kind} commits although its client increments and uses locks`, async (stage) => {
+    const { other: client } = stage;
+    let isRunning = true;
+    const repeat = async (action: () => Promise<unknown>) => {
+      while (isRunning) await action();
+    };
+    const calls = [client.increment("misses"), client.increment("hits")];
+    const loops = [
+      repeat(() => {
+        for (let count = 0; count < 12; count++) calls.push(client.increment("hits"));
+        return stage.sleep(20);
+      }),
+      ...["a", "b", "c"].map((name) => repeat(() => client.lock(name, () => stage.sleep(50)))),
+    ];
+    await stage.sleep(300);
+    await drain(client, () => stage.sleep(250), AbortSignal.timeout(6000)).finally(() => (isRunning = false));
+    await Promise.all([...loops, ...calls]);
+  });
+}
+
+testOnStage("a transaction or an update that begins after a waiting release follows it", async ({ other: client }) => {
+  const lock = await client.lock("name");
+  await Promise.all([
+    increments(client, 500),
+    lock.release(),
+    client.update("later/update", () => "v"),
+    client.transaction(async (tx) => tx.put("later/transaction", (await tx.getText("absent")) ?? "v")),
+  ]);
+  const { kvs } = await client.get("later/", { prefix: true });
+  assert.equal(kvs.length, 2);
+  for (const { modRevision: revision } of kvs)
+    assert.equal((await client.get("name/", { prefix: true, revision })).count, 0);
 });
