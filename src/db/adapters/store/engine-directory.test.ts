@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import test from "node:test";
 import { temporaryDirectory } from "../../../../test/support/temporary-directory.ts";
@@ -58,6 +58,18 @@ test("EngineDirectory deletes a partly removed engine that a crash left behind",
   writeFileSync(path.join(directory, "a.removed", "1.mdb"), "half");
   assert.deepEqual(new EngineDirectory(directory, { identity, onFailure }).list(), []);
   assert.deepEqual(readdirSync(directory), ["version"]);
+});
+
+test("EngineDirectory removes symbolic links, but never their targets", async () => {
+  const [directory, target] = [path.join(temporaryDirectory(), "engines"), temporaryDirectory()];
+  await new EngineDirectory(directory, { identity, onFailure }).close();
+  writeFileSync(path.join(target, "1.sqlite"), "kept");
+  symlinkSync(target, path.join(directory, "a.removed"));
+  symlinkSync("missing", path.join(directory, "b.removed"));
+  mkdirSync(path.join(directory, "c.removed"));
+  symlinkSync(target, path.join(directory, "c.removed", "1.sqlite"));
+  await new EngineDirectory(directory, { identity, onFailure }).close();
+  assert.deepEqual([readdirSync(directory), readdirSync(target)], [["version"], ["1.sqlite"]]);
 });
 
 test("opening a version 1 store directory upgrades it to format version 2", async () => {
