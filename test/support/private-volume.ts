@@ -25,15 +25,15 @@ export class PrivateVolume implements AsyncDisposable {
   /** The mount point, for programs that run with `prefix`. */
   readonly directory = path.join(this.#root, "volume");
 
-  /** Creates a volume with about `mib` MiB of free space. */
-  static async create(mib: number): Promise<PrivateVolume> {
+  /** Creates a volume with about `mib` MiB of free space, of which `reservedPercent` is only for root. */
+  static async create(mib: number, { reservedPercent = 0 } = {}): Promise<PrivateVolume> {
     const volume = new PrivateVolume();
     await volume.#holder.prints("ready");
     volume.#run(`
       mkdir device volume
       mount -t tmpfs tmpfs device
       truncate -s ${mib + 7}M device/image # the journal and the metadata take 7 MiB
-      mkfs.ext4 -q -b 4096 -m 0 -N 512 -J size=4 -E lazy_itable_init=0 device/image
+      mkfs.ext4 -q -b 4096 -m ${reservedPercent} -N 512 -J size=4 -E lazy_itable_init=0 device/image
       ${MOUNT}`);
     return volume;
   }

@@ -1,12 +1,19 @@
 // The free space of a file system, and the check that precedes every large write. Disk quotas are ignored. All sizes
 // are infinite for a file system that reports none, such as ramfs. All functions throw system errors.
-import { type StatsFs, statfsSync } from "node:fs";
+import { readFileSync, type StatsFs, statfsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { constants } from "node:os";
 
 const MIB = 1024 * 1024;
 /** BTRFS_SUPER_MAGIC. The `bfree` of btrfs includes space for metadata, which not even root can use for files. */
 const BTRFS = 0x9123683e;
+/**
+ * ext4 keeps 2% of a device's blocks, at most 4,096, even from root, but includes them in `bfree`. The share here is
+ * larger, because `blocks` omits the journal and the inode tables, which take up to a fifth of a small device.
+ */
+const INTERNAL_BLOCKS = { share: 0.025, max: 4096 };
+
+let isRootRemapped: boolean | undefined;
 
 /** Returns the bytes that are free for all users on the file system of `directory`. */
 export function freeBytes(directory: string): number {
@@ -14,7 +21,7 @@ export function freeBytes(directory: string): number {
   return bytesOf(stats.bavail, stats);
 }
 
-/** Like `freeBytes`, but includes the reserved blocks if this process runs as root. */
+/** Like `freeBytes`, but includes the blocks that are reserved for root if this process can use them. */
 export function usableBytes(directory: string): number {
   return usableBytesOf(statfsSync(directory));
 }
@@ -26,8 +33,21 @@ export async function freeSpace(directory: string): Promise<{ freeBytes: number;
 }
 
 function usableBytesOf(stats: StatsFs): number {
-  const mayUseReserved = process.geteuid?.() === 0 && stats.type !== BTRFS;
-  return bytesOf(mayUseReserved ? stats.bfree : stats.bavail, stats);
+  if (stats.type === BTRFS || !isRootOfHost()) return bytesOf(stats.bavail, stats);
+  // This is not limited to the type ext4, because a container's overlay file system reports ext4's figures as its own.
+  const internalBlocks = Math.min(INTERNAL_BLOCKS.max, Math.ceil(INTERNAL_BLOCKS.share * stats.blocks));
+  return bytesOf(Math.max(stats.bavail, stats.bfree - internalBlocks), stats);
+}
+
+/** In a rootless container, user 0 is an ordinary user of the host, and cannot use the reserved blocks. */
+function isRootOfHost(): boolean {
+  if (process.geteuid?.() !== 0) return false;
+  try {
+    isRootRemapped ??= !/^\s*0\s+0\s/m.test(readFileSync("/proc/self/uid_map", "utf8"));
+  } catch {
+    isRootRemapped = false; // the system has no user namespaces
+  }
+  return !isRootRemapped;
 }
 
 /** Returns the size of the file system of `directory`. */

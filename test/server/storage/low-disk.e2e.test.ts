@@ -1,6 +1,11 @@
 // A member without compaction under pressure keeps its own work from filling the disk.
+import assert from "node:assert/strict";
 import { test } from "node:test";
+import { walBytes } from "../../../src/db/adapters/sqlite/wal-file.ts";
+import { eventually } from "../../support/eventually.ts";
 import { withoutNamespaces as skip } from "../../support/namespaces.ts";
+import { MIB, PrivateVolume, withoutVolumes } from "../../support/private-volume.ts";
+import { CheckedMember } from "./checked-member.ts";
 import { onVolume } from "./on-volume.ts";
 
 const start = (flags: readonly string[]): string => `
@@ -25,6 +30,24 @@ test("a compaction of scattered rows finishes on a disk that another program has
     await defragment();`,
   );
 });
+
+for (const leftMib of [1, 2]) {
+  test(`as root on ext4, a compaction finishes with ${leftMib} MiB free`, { skip: withoutVolumes }, async () => {
+    await using volume = await PrivateVolume.create(1000);
+    await using member = await CheckedMember.start({ volume });
+    await member.write(9 * MIB, { valueBytes: 3000 });
+    await member.deleteKeys("02468ace");
+    await member.client.maintenance.defragment(); // waits until the store is on disk
+    await eventually("SQLite's WAL is empty", () => walBytes(member.databaseFile) === 0);
+    const { header } = await member.client.get("any");
+    volume.fill(leftMib * MIB);
+    await member.client.compact(header.revision, { physical: true });
+    volume.free();
+    await member.client.maintenance.defragment();
+    assert.ok(member.process.isRunning);
+    await member.assertNothingLost();
+  });
+}
 
 test("the Raft log stays within a volume that is smaller than its size limit", { skip }, () => {
   onVolume(

@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { chmodSync } from "node:fs";
+import { test } from "node:test";
+import { MIB, PrivateVolume, withoutVolumes } from "../../../test/support/private-volume.ts";
+import { runProgram } from "../../../test/support/run-program.ts";
+
+/** Prints the usable bytes, and then the bytes that really fit. */
+const PROGRAM = `
+  import { appendFileSync, statSync } from "node:fs";
+  import { usableBytes } from ${JSON.stringify(import.meta.resolve("./free-space.ts"))};
+  const file = process.argv[1] + "/file";
+  const usable = usableBytes(process.argv[1]);
+  try {
+    for (;;) appendFileSync(file, Buffer.alloc(65536));
+  } catch {}
+  console.log(JSON.stringify([usable, statSync(file).size]));`;
+
+const USERS = { root: [], "root in a rootless container": ["setpriv", "--reuid=65534", "unshare", "--map-root-user"] };
+
+for (const [user, prefix] of Object.entries(USERS))
+  for (const reservedPercent of [0, 5])
+    test(`${user} can fill the usable bytes of ext4 with ${reservedPercent}% reserved`, {
+      skip: withoutVolumes,
+    }, async () => {
+      await using volume = await PrivateVolume.create(64, { reservedPercent });
+      chmodSync(volume.hostPath(volume.directory), 0o777);
+      const node = [process.execPath, "--input-type=module", "-e", PROGRAM, "."];
+      const { stdout, stderr } = await runProgram("env", [
+        ...volume.prefix,
+        "env",
+        "-C",
+        volume.directory,
+        ...prefix,
+        ...node,
+      ]);
+      assert.equal(stderr, "");
+      const [usable, written] = JSON.parse(stdout);
+      const message = `${usable} bytes were usable, and ${written} fitted`;
+      assert.ok(usable <= written + 65536, message); // the file's metadata needs some blocks
+      assert.ok(usable > written - MIB, message);
+    });
