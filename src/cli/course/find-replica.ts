@@ -1,16 +1,21 @@
 // Selects the replica to test: the --replica command, or the default executable in the working directory.
+import { spawnSync } from "node:child_process";
 import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync } from "node:fs";
 import path from "node:path";
 import { Option } from "commander";
 import { buildReplica, type ReplicaCommand, resolveReplica } from "../../course/runner/index.ts";
+import { writeStderr } from "../../platform/terminal/index.ts";
 import { ConfigError } from "../flags.ts";
-import { PACKAGE_ROOT } from "../package.ts";
+import { isInClone, PACKAGE_ROOT } from "../package.ts";
 
 /** The program's names in CS 3700 and CS 4730. */
 const PROGRAMS = ["./3700kvstore", "./4730kvstore"];
 /** Matches a source file or a misspelling of the program, such as 3700kvstore.py or 4730KVStore. */
 const NEAR_MISS = /^\d{4}[-_ ]?kv[-_ ]?store/i;
 const OWN_REPLICA = path.join(PACKAGE_ROOT, "3700kvstore");
+const STALE_BUNDLE_WARNING =
+  "keelson: the replica runs from its TypeScript sources and starts more slowly, because its bundle is out of date; " +
+  `run 'npm run setup' in ${PACKAGE_ROOT}`;
 
 /** The default of --replica, for help texts and errors. */
 export const DEFAULT_REPLICAS = PROGRAMS.join(" or ");
@@ -30,7 +35,8 @@ export interface FoundReplica {
 
 /**
  * Resolves and builds the replica from --replica (`given`), or else the one in the working directory. Falls back to
- * Keelson's own replica only if no file there looks like a replica and the run is not graded. Throws ConfigError.
+ * Keelson's own replica only if no file there looks like a replica and the run is not graded. Warns on stderr
+ * if that replica will run from its sources. Throws ConfigError.
  */
 export function findReplica(given: string | undefined, { isGraded }: { readonly isGraded: boolean }): FoundReplica {
   const chosen = given ?? findDefaultProgram();
@@ -39,9 +45,18 @@ export function findReplica(given: string | undefined, { isGraded }: { readonly 
   if (!result.ok) throw new ConfigError(given === undefined ? result.problem : `--replica: ${result.problem}`);
   const { command } = result;
   if (realpathSync(command.program) !== realpathSync(OWN_REPLICA)) return { command, notice: undefined };
+  // The replica cannot report this itself, because reports quote its output.
+  if (isBundleStale()) writeStderr(`${STALE_BUNDLE_WARNING}\n`);
   const notice = "Using Keelson's own replica, because this directory has none. To use yours, pass --replica.";
   // Keelson's launcher script locates its own files, so it needs no project copy.
   return { command: { ...command, project: undefined }, notice: chosen === undefined ? notice : undefined };
+}
+
+/** Uses the launcher's own check. An installed package always runs its bundle. */
+function isBundleStale(): boolean {
+  if (!isInClone()) return false;
+  const check = "root=.; . bin/is-current.sh; is_current bundle";
+  return spawnSync("/bin/sh", ["-c", check], { cwd: PACKAGE_ROOT }).status === 1;
 }
 
 function findDefaultProgram(): string | undefined {
