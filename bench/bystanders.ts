@@ -5,9 +5,11 @@
 //
 // Each size has its own member, which holds all six kinds of state. The members are measured alternately, and each
 // result is the median of three rounds.
+
 import { median } from "../src/base/index.ts";
 import { Client, compare, op } from "../src/client/index.ts";
 import { Cluster } from "../test/support/cluster/cluster.ts";
+import { bundlePrograms } from "./bundles.ts";
 import { positiveNumber } from "./command-line.ts";
 import { short } from "./peer/report.ts";
 import { during, repeat, times } from "./repeat.ts";
@@ -43,6 +45,7 @@ const OPERATIONS: Readonly<Record<string, (client: Client, at: number) => Promis
   "lock and release, 16 callers of one lock": (client) => client.lock("queue", () => undefined),
 };
 
+bundlePrograms();
 await using started = new AsyncDisposableStack();
 const sides = [];
 for (const factor of FACTORS) sides.push(await startWithUnrelatedState(factor * scale));

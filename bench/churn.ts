@@ -1,10 +1,12 @@
 // The memory of three members under churn: keys, leases, watchers, locks and connections come and go, while the amount
 // of data stays the same.
 // Usage: node bench/churn.ts [--minutes 120] [--rounds-per-second 30]. Prints one line per minute.
+
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Client } from "../src/index.ts";
 import { Cluster } from "../test/support/cluster/cluster.ts";
+import { bundlePrograms } from "./bundles.ts";
 import { anonymousBytes, residentBytes } from "./peer/usage.ts";
 
 const WORKERS = 10;
@@ -18,6 +20,7 @@ const { values } = parseArgs({
 const minutes = positive("minutes");
 const roundMs = (1000 * WORKERS) / positive("rounds-per-second");
 
+bundlePrograms();
 const cluster = await Cluster.start({ product: "keelson", size: 3 });
 const endpoints = cluster.clientUrls;
 const rounds = { begun: 0, failed: 0 };

@@ -1,7 +1,8 @@
 // Measures the duration of `open` from the keelson/embedded bundle, and the CPU time that it costs the application and
 // the member. Each round runs in a new process and includes the import. The first round, which fills Node's compile
 // cache, has its own row. Requires Linux.
-// Usage: npm run build && node bench/embedded.ts [rounds, default 11]
+// Usage: node bench/embedded.ts [rounds, default 11]
+
 import { execFileSync } from "node:child_process";
 import os from "node:os";
 import path from "node:path";
@@ -9,6 +10,7 @@ import Table from "cli-table3";
 import { open } from "../src/embedded/index.ts";
 import { ROOT } from "../test/support/repository.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
+import { bundlePackage } from "./bundles.ts";
 
 const rounds = Number(process.argv[2] ?? 11);
 if (!Number.isInteger(rounds) || rounds < 1) {
@@ -33,6 +35,7 @@ const PROGRAM = `
   const memberMs = 10 * (Number(ticks[0]) + Number(ticks[1]));
   console.log(JSON.stringify([openedMs - beganMs, (user + system) / 1000, memberMs, performance.now() - stoppingMs]));`;
 
+bundlePackage();
 const folder = temporaryDirectory();
 const env = { ...process.env, NODE_COMPILE_CACHE: undefined, XDG_CACHE_HOME: path.join(folder, "cache") };
 

@@ -2,6 +2,7 @@
 // command. Needs etcd and GNU time.
 //
 //     node bench/export-import.ts [KEYS [LARGE_VALUES]]
+
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { statSync } from "node:fs";
@@ -10,6 +11,7 @@ import { Client, op } from "../src/client/index.ts";
 import { Cluster } from "../test/support/cluster/cluster.ts";
 import { KEELSON } from "../test/support/repository.ts";
 import { runProgram } from "../test/support/run-program.ts";
+import { bundlePrograms } from "./bundles.ts";
 
 const keys = Number(process.argv[2] ?? 100_000);
 const largeValues = Number(process.argv[3] ?? keys / 1000);
@@ -57,6 +59,7 @@ async function measure(label: string, { endpoints }: Cluster, command: string): 
   console.log(`${keys} keys, ${label}: ${seconds} s, ${Math.round(Number(kibibytes) / 1024)} MiB`);
 }
 
+bundlePrograms();
 await using etcd = await Cluster.start({ product: "etcd" });
 await using keelson = await Cluster.start({ product: "keelson" });
 await fill(etcd);

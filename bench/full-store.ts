@@ -11,6 +11,7 @@
 //
 // Each row shows the members that do the work of a step: their mean CPU time, and the maximum of the other figures. The
 // memory leaves out mapped files. The restart row shows the round with the median time, and the elections of all rounds.
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:http2";
@@ -21,6 +22,8 @@ import { Client, op } from "../src/client/index.ts";
 import { Cluster, type ClusterOptions } from "../test/support/cluster/cluster.ts";
 import type { MemberProcess } from "../test/support/cluster/member-process.ts";
 import { eventually } from "../test/support/eventually.ts";
+import { ROOT } from "../test/support/repository.ts";
+import { bundlePrograms } from "./bundles.ts";
 import { fail, wholeNumber } from "./command-line.ts";
 import { short } from "./peer/report.ts";
 import { encodeRange, keyOf } from "./peer/requests.ts";
@@ -187,7 +190,9 @@ async function snapshotsReceived({ clientUrl }: MemberProcess): Promise<number> 
 function optionsOf(side: string): ClusterOptions {
   if (side === "etcd") return { product: "etcd", flags: ETCD_FLAGS };
   if (side === PREVIOUS_RELEASE.version) return { product: "keelson", checkout: buildPreviousRelease() };
-  return side === "keelson" ? { product: "keelson" } : { product: "keelson", checkout: path.resolve(side) };
+  const checkout = side === "keelson" ? ROOT : path.resolve(side);
+  bundlePrograms(checkout);
+  return { product: "keelson", checkout };
 }
 
 async function step(side: Side, rows: Rows, work: () => Promise<unknown>): Promise<void> {

@@ -7,11 +7,13 @@
 // With `--only ttl`, it instead puts keys with a TTL, and measures how late the last of them is deleted.
 //
 // On each member, the key range is split evenly among the watchers.
+
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Client, op } from "../src/client/index.ts";
 import { Cluster } from "../test/support/cluster/cluster.ts";
 import type { MemberProcess } from "../test/support/cluster/member-process.ts";
+import { bundlePrograms } from "./bundles.ts";
 import { LeanClient } from "./peer/lean-client.ts";
 import { encodeWatch, eventsIn, keyOf, METHODS } from "./peer/requests.ts";
 import { repeat, times } from "./repeat.ts";
@@ -31,6 +33,7 @@ const { values: flags } = parseArgs({
 const keys = Number(flags.keys);
 const watchers = Number(flags.watchers);
 
+bundlePrograms();
 const turns = new Turns();
 const cluster = await Cluster.start({ product: "keelson", size: 3 });
 const client = new Client({ endpoints: cluster.clientUrls });

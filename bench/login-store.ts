@@ -1,7 +1,8 @@
 // Benchmarks a login session store on an embedded member, and on Redis with a sync per write. Each request reads a
 // random session and rewrites it with a new TTL. The products alternate, and each round prints a row, which shows
 // whether throughput, memory and disk usage remain stable. Requires Linux.
-// Usage: npm run build && node bench/login-store.ts [live keys, default 100000; there are ten times as many requests]
+// Usage: node bench/login-store.ts [live keys, default 100000; there are ten times as many requests]
+
 import assert from "node:assert/strict";
 import path from "node:path";
 import { pathToFileURL } from "node:url";
@@ -12,6 +13,7 @@ import { memberIn } from "../test/embedded/processes.ts";
 import { freePorts } from "../test/support/cluster/ports.ts";
 import { ROOT } from "../test/support/repository.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
+import { bundlePackage } from "./bundles.ts";
 import { RedisServer, redisVersion } from "./locks/servers.ts";
 import { anonymousBytes, bytesOnDisk } from "./peer/usage.ts";
 import { repeat, times } from "./repeat.ts";
@@ -33,6 +35,7 @@ if (!Number.isInteger(keys) || keys < 1) {
   process.stderr.write(`login-store: "${process.argv[2]}" is not a number of keys\n`);
   process.exit(2);
 }
+bundlePackage();
 const { open }: typeof embedded = await import(
   pathToFileURL(path.join(ROOT, "dist", "library", "embedded", "index.js")).href
 );

@@ -1,25 +1,25 @@
-// The release with which the benchmarks compare this checkout.
-import { execFileSync } from "node:child_process";
-import { unlinkSync } from "node:fs";
+// The releases with which the benchmarks compare this checkout.
+import { existsSync, unlinkSync } from "node:fs";
 import path from "node:path";
 import { copyPackages } from "../scripts/evidence/checkout.ts";
-import { checkOut, skipWithout } from "../test/releases/releases.ts";
+import { checkOut, type Release, skipWithout } from "../test/releases/releases.ts";
 import { ROOT } from "../test/support/repository.ts";
+import { bundlePackage } from "./bundles.ts";
 import { fail } from "./command-line.ts";
 
-export const PREVIOUS_RELEASE = { version: "0.6.0", commit: "6a7e1b27" } as const;
+export const PREVIOUS_RELEASE = { version: "0.6.1", commit: "aed5dd1e" } as const;
 
 /**
- * Checks out and bundles the release, so that its startup time is representative. Returns the directory. The release
- * gets a copy of this clone's packages, because its bundle is stored in node_modules.
+ * Checks out and bundles a release, so that it runs as it was shipped. Returns the directory. The release gets a copy of
+ * this clone's packages, because its bundle is stored in node_modules.
  */
-export function buildPreviousRelease(): string {
-  const missing = skipWithout(PREVIOUS_RELEASE.commit);
+export function buildPreviousRelease(release: Release = PREVIOUS_RELEASE.commit): string {
+  const missing = skipWithout(release);
   if (missing !== false) fail(missing);
-  const checkout = checkOut(PREVIOUS_RELEASE.commit);
+  const checkout = checkOut(release);
   unlinkSync(path.join(checkout, "node_modules"));
   copyPackages(path.join(ROOT, "node_modules"), path.join(checkout, "node_modules"));
-  for (const flags of [[], ["--clone"]])
-    execFileSync(process.execPath, ["scripts/bundle/main.mjs", ...flags], { cwd: checkout });
+  const hasBundler = existsSync(path.join(checkout, "scripts/bundle/main.mjs")); // the first release has none
+  if (hasBundler) bundlePackage(checkout);
   return checkout;
 }

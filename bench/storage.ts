@@ -4,8 +4,9 @@
 //
 //   node bench/storage.ts [--release DIR] [--keys 200000] [--rounds 5] [--seconds 5] [--only WORD] [--json FILE]
 //
-// By default, the benchmark builds the previous release. DIR is a checkout of another release, after `npm run setup`
-// and `npm run build`. If the release uses lmdb, the last line reports the conversion of its store.
+// By default, the benchmark builds the previous release. DIR is a checkout of another release, after `npm run setup`.
+// If the release uses lmdb, the last line reports the conversion of its store.
+
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -19,8 +20,8 @@ import { hasOnlySqlite } from "../test/support/cluster/store-engine.ts";
 import { ROOT } from "../test/support/repository.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 import { ageStore, restartCold } from "./aged-store.ts";
+import { bundlePackage } from "./bundles.ts";
 import { positiveNumber, wholeNumber } from "./command-line.ts";
-import { buildLibrary } from "./peer/client-rows.ts";
 import { fill, IN_FLIGHT } from "./peer/fill.ts";
 import { type LoopRow, loopRow, measureRow, unary } from "./peer/loop-rows.ts";
 import { compare, markdownOf, short } from "./peer/report.ts";
@@ -60,7 +61,8 @@ const seconds = positiveNumber("seconds", flags.seconds);
 const release = path.resolve(flags.release ?? buildPreviousRelease());
 const peer = flags.release ?? `Keelson ${PREVIOUS_RELEASE.version}`;
 const cacheHome = temporaryDirectory();
-await buildLibrary();
+bundlePackage();
+if (flags.release !== undefined) bundlePackage(release);
 
 await using servers = new AsyncDisposableStack();
 const filledClusters = new Map<string, Cluster>();

@@ -1,12 +1,13 @@
 // Measures keelson/testing, bundled as in the package, on the corrected programs of examples/testing: seeds per second
 // on one core, and the live heap over the course of the run. Each seed has 30 virtual seconds of faults.
 // Usage: node bench/testing.ts [seeds per example, default 1000]
+
 import os from "node:os";
 import Table from "cli-table3";
 import type * as testing from "../src/testing/index.ts";
 import { heapBytes } from "../test/support/heap.ts";
 import { EXAMPLES, type Example } from "../test/testing/examples.ts";
-import { buildLibrary } from "./peer/client-rows.ts";
+import { bundlePackage } from "./bundles.ts";
 
 const seeds = Number(process.argv[2] ?? 1000);
 if (!Number.isInteger(seeds) || seeds < 10) {
@@ -26,7 +27,7 @@ const table = new Table({
   ],
   style: { head: [], border: [] },
 });
-await buildLibrary();
+bundlePackage();
 const { simulate }: typeof testing = await import(import.meta.resolve("keelson/testing"));
 for (const { name, url } of EXAMPLES) table.push([name, ...(await measure(await import(url)))]);
 console.log(`${os.cpus()[0]?.model}, Node ${process.versions.node}, ${seeds} seeds per row\n${table}`);

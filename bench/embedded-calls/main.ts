@@ -1,16 +1,19 @@
 // Measures the CPU time of sequential calls, in the application and in the server. Compares an embedded member with
 // Redis, which syncs every write, and with a baseline of two Node processes that only pass bytes over a Unix socket and
 // sync them. Requires Linux.
-// Usage: npm run build && node bench/embedded-calls/main.ts [--calls 1000] [--beside RELEASE]
-import { type ChildProcess, execFileSync, fork } from "node:child_process";
+// Usage: node bench/embedded-calls/main.ts [--calls 1000] [--beside RELEASE]
+
+import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import path from "node:path";
 import { parseArgs } from "node:util";
-import { checkOut, RELEASES } from "../../test/releases/releases.ts";
+import { RELEASES } from "../../test/releases/releases.ts";
 import { ROOT } from "../../test/support/repository.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
+import { bundlePackage } from "../bundles.ts";
 import { redisVersion } from "../locks/servers.ts";
 import { threadMicroseconds } from "../peer/usage.ts";
+import { buildPreviousRelease } from "../previous-release.ts";
 import type { Order } from "./program.ts";
 
 /** The products alternate this many times per row, so that a change in the machine's load affects all of them. */
@@ -29,13 +32,10 @@ const release = RELEASES.find((one) => one === values.beside);
 if (!Number.isInteger(calls / TURNS) || calls <= 0) fail(`--calls ${values.calls}: must be a multiple of ${TURNS}`);
 if (release !== values.beside) fail(`--beside ${values.beside}: must be one of ${RELEASES.join(", ")}`);
 
+bundlePackage();
 await using stack = new AsyncDisposableStack();
 const sides = [stack.use(await start("keelson", ["keelson", ROOT]))];
-if (release !== undefined) {
-  const checkout = checkOut(release);
-  execFileSync(process.execPath, ["scripts/bundle/main.mjs"], { cwd: checkout });
-  sides.push(stack.use(await start(release, ["keelson", checkout])));
-}
+if (release !== undefined) sides.push(stack.use(await start(release, ["keelson", buildPreviousRelease(release)])));
 sides.push(stack.use(await start("baseline", ["floor"])), stack.use(await start(`Redis ${redisVersion()}`, ["redis"])));
 
 console.log(`| CPU per call (application + server), µs | ${sides.map(({ name }) => name).join(" | ")} |`);

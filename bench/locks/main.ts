@@ -1,8 +1,10 @@
 // `npm run bench:locks`: compares Keelson's lock with redlock on Redis, under the same load, pauses and crashes.
+
 import { parseArgs } from "node:util";
 import { median } from "../../src/base/index.ts";
 import { RELEASES } from "../../test/releases/releases.ts";
 import { skipWithout } from "../../test/support/system-programs.ts";
+import { bundlePrograms } from "../bundles.ts";
 import { fail, progress, wholeNumber } from "../command-line.ts";
 import { short } from "../peer/report.ts";
 import {
@@ -74,6 +76,7 @@ async function run(): Promise<void> {
   const setups = SETUPS.filter(({ library }) => hasRedlock || library !== "redlock");
   if (release !== undefined) setups.splice(1, 0, setupOf(release));
 
+  bundlePrograms();
   await using started = new AsyncDisposableStack();
   for (const setup of setups) sides.push(started.use(await Side.start(setup)));
   progress(`Redis ${hasRedlock ? redisVersion() : "not used"}, Node ${process.versions.node}, rounds: ${rounds}\n`);

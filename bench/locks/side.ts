@@ -1,5 +1,7 @@
 // One of the compared setups: three servers, and the worker processes that use them.
-import { checkOut, type Release } from "../../test/releases/releases.ts";
+
+import type { Release } from "../../test/releases/releases.ts";
+import { buildPreviousRelease } from "../previous-release.ts";
 import type { Library } from "./locks.ts";
 import { type Servers, startKeelson, startRedis } from "./servers.ts";
 import { Worker } from "./worker.ts";
@@ -24,7 +26,7 @@ export const SETUPS: readonly Setup[] = [
 
 /** Returns a setup that uses the server and the client of an earlier release. */
 export function setupOf(release: Release): Setup {
-  const checkout = checkOut(release);
+  const checkout = buildPreviousRelease(release);
   return { name: release, library: "keelson", checkout, startServers: () => startKeelson(checkout) };
 }
 

@@ -40,11 +40,6 @@ export async function measureClient(
   return JSON.parse(stdout) as ClientMeasured;
 }
 
-/** Writes the bundles of the package, which `measureImport` loads. */
-export async function buildLibrary(): Promise<void> {
-  await run(process.execPath, ["scripts/bundle/main.mjs"], { cwd: ROOT });
-}
-
 /** The time to import a client, in ms. */
 export async function measureImport({ product }: Cluster): Promise<number> {
   const script = `

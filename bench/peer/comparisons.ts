@@ -3,9 +3,10 @@
 import { skipWithout as skipWithoutRelease } from "../../test/releases/releases.ts";
 import { Cluster, type ClusterOptions } from "../../test/support/cluster/cluster.ts";
 import { etcdVersion, skipWithout } from "../../test/support/system-programs.ts";
+import { bundlePackage } from "../bundles.ts";
 import { buildPreviousRelease, PREVIOUS_RELEASE } from "../previous-release.ts";
 import { applicationRows } from "./application-rows.ts";
-import { buildLibrary, measureClient, measureImport, type Target, targetOf } from "./client-rows.ts";
+import { measureClient, measureImport, type Target, targetOf } from "./client-rows.ts";
 import { DelayedLinks } from "./delayed-links.ts";
 import { measureFailover } from "./failover-row.ts";
 import { Floor } from "./floor.ts";
@@ -158,7 +159,7 @@ function clusterRows(settings: Settings): Row<Cluster>[] {
     ...programRows(targetOf, settings),
     {
       name: "client library: import",
-      warmUp: async (cluster) => cluster.product === "keelson" && buildLibrary(),
+      warmUp: async (cluster) => cluster.product === "keelson" && bundlePackage(),
       measure: async (cluster) => [["time", await measureImport(cluster), "ms"]],
     },
     ...[10, 100, 1000].map((watchers) =>

@@ -1,8 +1,10 @@
 // `npm run bench`: three members of Keelson and three of a peer product on this machine, measured alternately with the
 // same client.
+
 import { writeFileSync } from "node:fs";
 import os from "node:os";
 import { parseArgs } from "node:util";
+import { bundlePrograms } from "../bundles.ts";
 import { fail, positiveNumber, wholeNumber } from "../command-line.ts";
 import { COMPARISONS } from "./comparisons.ts";
 import { type Compared, compare, type Figure, markdownOf, tableOf } from "./report.ts";
@@ -68,6 +70,7 @@ async function run(peer: string): Promise<void> {
     fail(`--peer ${peer} does not support --tls, --brief or --keys`);
   const missing = comparison.missing();
   if (missing !== false) fail(missing);
+  bundlePrograms();
   const name = comparison.title();
   const compared: Compared[] = [];
   const onRow = (figures: readonly Figure[]): void => {
