@@ -32,6 +32,7 @@ import {
   COURSE_RUN,
   type Exchange,
   grantingPut,
+  hasStaleWalFrames,
   identityFlags,
   jwtFlag,
   keelson,
@@ -171,6 +172,9 @@ async function recordSqliteWal({ checkout, directory }: Place, version: number):
   const walFiles = globSync(path.join(member.dataDir, "member/store/*/*-wal"));
   if (!walFiles.some((file) => readFileSync(file).includes("swapped")))
     throw new Error("the backup ended too early to keep the writes in SQLite's WAL; record again on an idle machine");
+  const reusesWal = existsSync(path.join(checkout, "test/server/storage/kept-sqlite-wal.e2e.test.ts"));
+  if (reusesWal && !hasStaleWalFrames(member.dataDir))
+    throw new Error("the writes have overwritten all stale frames in SQLite's WAL; record again on an idle machine");
   return store;
 }
 

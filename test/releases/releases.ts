@@ -6,7 +6,16 @@ import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 /** The commits of the releases, oldest first. README.md explains how to add one. */
-export const RELEASES = ["d036a0c", "915ba75", "59485f49", "756280a2", "fd19d06f", "a7c46200", "6a7e1b27"] as const;
+export const RELEASES = [
+  "d036a0c",
+  "915ba75",
+  "59485f49",
+  "756280a2",
+  "fd19d06f",
+  "a7c46200",
+  "6a7e1b27",
+  "aed5dd1e",
+] as const;
 
 export type Release = (typeof RELEASES)[number];
 
@@ -19,6 +28,7 @@ export const CLUSTER_VERSIONS: Readonly<Record<Release, number>> = {
   fd19d06f: 6,
   a7c46200: 6,
   "6a7e1b27": 7,
+  aed5dd1e: 7,
 };
 
 export const FIXTURES = path.join(ROOT, "test", "fixtures", "releases");

@@ -25,6 +25,7 @@ import {
   COURSE_RUN,
   type Exchange,
   grantingPut,
+  hasStaleWalFrames,
   identityFlags,
   jwtFlag,
   keelson,
@@ -128,6 +129,8 @@ for (const release of RELEASES) {
     if (sqliteWal !== undefined) {
       cpSync(path.join(directory, "sqlite-wal"), path.join(directory, "lost-wal"), { recursive: true });
       test("writes that exist only in SQLite's WAL are recovered, and survive another crash", async (t) => {
+        const reusesWal = RELEASES.indexOf(release) >= RELEASES.indexOf("aed5dd1e");
+        assert.equal(hasStaleWalFrames(path.join(directory, "sqlite-wal")), reusesWal);
         const member = await start(t, "sqlite-wal", identityFlags("first"));
         await member.ready();
         await assertAnswers(member, sqliteWal);

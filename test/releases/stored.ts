@@ -3,7 +3,8 @@
 //   alone/, joined/, restored/     data directories: after a crash, of the second member of two, and restored but never started
 //   forked/, repaired/             data directories since 0.4.0: with a diverged log, and after three replacements (record-repairs.ts)
 //   lease-times/                   an embedded directory with a lease that has used part of its TTL, since 0.4.0
-//   sqlite-wal/                    a data directory whose keys exist only in SQLite's WAL, since 0.6.0
+//   sqlite-wal/                    a data directory whose keys exist only in SQLite's WAL, since 0.6.0; since 0.6.1,
+//                                  that file is reused, and has stale frames behind the valid ones
 //   backup.db                      the backup of `alone`
 //   export.jsonl                   the output of `keelson export`, since 0.5.0 (record-export.ts)
 //   answers.json                   the expected results, as the release reported them (`Answers`)
@@ -12,10 +13,11 @@
 //   embedded/, shards/             a directory of keelson/embedded, and reports of shards, if the release has them
 //   steps.json                     the report of a step of the course, whose run is in runs/, if the release has steps
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import path from "node:path";
 import type { Client } from "../../src/client/index.ts";
 import type { StateFile } from "../../src/course/replica/state-file.ts";
+import { walBytes } from "../../src/db/adapters/sqlite/wal-file.ts";
 import { MemberProcess } from "../support/cluster/member-process.ts";
 import { freePorts } from "../support/cluster/ports.ts";
 import { postToGateway } from "../support/wire/gateway.ts";
@@ -78,6 +80,17 @@ export const PASSWORDS = { root: "pässword of root", reader: "password of reade
 
 /** The directory of the course's run. */
 export const COURSE_RUN = path.join("runs", "short-1");
+
+/** Whether SQLite's WAL in a data directory has valid frames, followed by the frames of an earlier transaction. */
+export function hasStaleWalFrames(dataDir: string): boolean {
+  return globSync(path.join(dataDir, "member/store/*/*.sqlite")).some((database) => {
+    const validBytes = walBytes(database);
+    if (validBytes === 0) return false;
+    // A frame begins with its page number. The part of the file that was never used contains zeros.
+    const rest = readFileSync(`${database}-wal`).subarray(validBytes);
+    return rest.length > 0 && rest.readUInt32BE() > 0;
+  });
+}
 
 /** The flag for JWTs that stay valid for a century. */
 export function jwtFlag(directory: string): string {

@@ -43,6 +43,7 @@ const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
   fd19d06f: [],
   a7c46200: [],
   "6a7e1b27": [],
+  aed5dd1e: [],
 };
 
 const today = declarationsOf(ROOT);
