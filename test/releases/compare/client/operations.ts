@@ -5,6 +5,7 @@ import { collect } from "../../../support/collect.ts";
 import type { Library } from "../library.ts";
 import { check } from "../outcome.ts";
 import type { Phases } from "../row.ts";
+import { BUSY_COUNTER } from "./conditions.ts";
 
 export interface Context extends Phases, Pick<Library["keelson"], "op" | "compare"> {
   /** The client under test. */
@@ -22,6 +23,11 @@ export type Operation = (context: Context) => Promise<unknown>;
 
 /** More than the client's limit on calls in flight. */
 const MANY = 1100;
+/** Longer than the default request timeout, which must not limit a callback or the wait for a lock. */
+const LONG_MS = 12_000;
+/** With the rest of its request, such a value is just below the default limit of 1.5 MiB. */
+const LARGE_VALUE = "v".repeat(1_570_000);
+const TXN_OPERATIONS_MAX = 128;
 
 /** Calls and recipes. Each also runs as NAME-aborted. */
 const CALLS: Readonly<Record<string, Operation>> = {
@@ -129,6 +135,13 @@ const CALLS: Readonly<Record<string, Operation>> = {
 export const EXCLUSIVE_OPERATIONS: Readonly<Record<string, Operation>> = {
   "lock-after-many-puts": releases(MANY, ({ client, key }, work) => client.lock(key, work)),
   "delete-after-many-reads": deletesAfterReads(MANY),
+  "large-value": writes(LARGE_VALUE, ({ client, key }) => client.put(key, LARGE_VALUE)),
+  "list-many-pages": async ({ client, other, key, start, op }) => {
+    for (let batch = 0; batch < 11; batch++)
+      await other.txn({ do: times(100, (index) => op.put(`${key}/${batch}/${index}`, "")) }).commit();
+    await start();
+    assert.equal((await collect(client.list(`${key}/`))).length, 1100);
+  },
   "close-during-release": unlocks(async ({ client, key, start }) => {
     const lock = await client.lock(key);
     await start();
@@ -156,6 +169,69 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     };
     return client.update(key, change, { signal: controller.signal });
   }),
+  "contended-update": writes("2", ({ client, other, key }) => {
+    let conflicts = 0;
+    return client.update(key, async () => {
+      if (conflicts++ < 10) await other.put(key, "1");
+      return "2";
+    });
+  }),
+  "contended-transaction": writes("2", ({ client, other, key }) => {
+    let conflicts = 0;
+    return client.transaction(async (tx) => {
+      await tx.get(key);
+      if (conflicts++ < 10) await other.put(key, "1");
+      tx.put(key, "2");
+    });
+  }),
+  "queued-updates": addsUp(30, (client, key) => client.update(key, (kv) => `${Number(kv?.text) + 1}`)),
+  "queued-increments": addsUp(250, (client, key) => client.increment(key)),
+  "slow-update": returns(["2", 3], ({ client, key, sleep }) =>
+    Promise.all([
+      client.update(key, () => sleep(LONG_MS).then(() => "2")).then((kv) => kv?.text),
+      client.increment(key),
+    ]),
+  ),
+  // The member holds back a busy counter's increments for at most 500 ms.
+  "drain-counter": returns(undefined, ({ client, sleep }) =>
+    client.transaction(async (tx) => {
+      await tx.get(BUSY_COUNTER);
+      await sleep(250);
+      tx.put(BUSY_COUNTER, "0");
+    }),
+  ),
+  "large-transaction": returns(undefined, ({ client, key }) =>
+    client.transaction(async (tx) => {
+      const keys = times(TXN_OPERATIONS_MAX, (index) => `${key}/${index}`);
+      await Promise.all(keys.map((each) => tx.get(each)));
+      for (const each of keys) tx.put(each, "v");
+    }),
+  ),
+  "long-lock-wait": unlocks(async ({ client, other, key, start, sleep }) => {
+    const lock = await other.lock(key);
+    await start();
+    sleep(LONG_MS)
+      .then(() => lock.release())
+      .catch(() => undefined);
+    await client.lock(key, () => undefined);
+  }),
+  "shortest-lease": async ({ client, key, start, sleep }) => {
+    const lease = await client.lease(2);
+    await client.put(key, "owned", { lease });
+    await start();
+    await sleep(5000);
+    lease.lost.throwIfAborted();
+    assert.ok(await client.getKey(key));
+  },
+  // A client that only watches pings every 6 seconds.
+  "quiet-watch": async ({ client, other, key, start, sleep }) => {
+    await using watcher = client.watch(key);
+    await watcher.ready();
+    await start();
+    await sleep(20_000);
+    await other.put(key, "2");
+    assert.equal((await watcher[Symbol.asyncIterator]().next()).done, false);
+  },
   compact: returns(true, async ({ client }) => (await client.compact(1)).revision > 1),
   "hold-lock": ({ client, key, start, sleep }) =>
     client.lock(key, { ttlSeconds: 6 }, async ({ lost }) => {
@@ -201,6 +277,19 @@ function writes(value: string | undefined, call: Operation): Operation {
     }
     afterwards(async () => check((await stored()) === value, "missing data"));
   };
+}
+
+/** Starts `count` calls that each add 1 to the key. */
+function addsUp(count: number, add: (client: Client, key: string) => Promise<unknown>): Operation {
+  return async ({ client, other, key, start, afterwards }) => {
+    await start();
+    await Promise.all(times(count, () => add(client, key)));
+    afterwards(async () => assert.equal((await other.getKey(key))?.text, `${1 + count}`));
+  };
+}
+
+function times<T>(length: number, create: (index: number) => T): T[] {
+  return Array.from({ length }, (_, index) => create(index));
 }
 
 /** An operation after which the lock must be free. */

@@ -22,15 +22,17 @@ interface Conditions {
 }
 
 export const CLIENT_ROWS: readonly Row[] = Object.entries(CLUSTER_STATES).flatMap(([stateName, state]) =>
-  Object.entries(LOADS).map(([loadName, load]) => ({
-    name: `client/${stateName}/${loadName}`,
-    ...divide({ ...OPERATIONS, [LOAD_CELL]: undefined }, (_, name) =>
-      load === undefined ? name !== LOAD_CELL : !(name in EXCLUSIVE_OPERATIONS),
-    ),
-    isSimulated: true,
-    tolerance: TOLERANCE,
-    run: (request: RowRequest) => runRow({ state, load }, request),
-  })),
+  Object.entries(LOADS)
+    .filter(([, load]) => load === undefined || load.states.includes(stateName))
+    .map(([loadName, load]) => ({
+      name: `client/${stateName}/${loadName}`,
+      ...divide({ ...OPERATIONS, [LOAD_CELL]: undefined }, (_, name) =>
+        load === undefined ? name !== LOAD_CELL : !(name in EXCLUSIVE_OPERATIONS),
+      ),
+      isSimulated: true,
+      tolerance: TOLERANCE,
+      run: (request: RowRequest) => runRow({ state, load }, request),
+    })),
 );
 
 async function runRow(conditions: Conditions, { directory, operations, round }: RowRequest): Promise<RowResults> {
@@ -86,19 +88,16 @@ async function runSeed(
     cells.push({ name, checks, measured: started.promise.then(() => measure(running)) });
   }
 
-  const puts: Promise<Outcome>[] = [];
-  const startPuts = (count: number): void => {
-    for (let index = 0; index < count; index++) puts.push(measure(shared.put(`load/${index}`, "")));
-  };
+  const loadCalls: Promise<Outcome>[] = [];
   const leader = sim.leader ?? assert.fail("the cluster has no leader");
   await Promise.all([
     state(sim, leader),
-    load?.(sim, shared, startPuts),
+    load?.run(sim, shared, (call) => loadCalls.push(measure(call))),
     sim.sleep(LEAD_MS).then(started.resolve),
     hung,
   ]);
 
-  const outcomes = new Map([[LOAD_CELL, combined(await Promise.all(puts))]]);
+  const outcomes = new Map([[LOAD_CELL, combined(await Promise.all(loadCalls))]]);
   for (const { name, checks, measured } of cells) {
     const { problems, durationMs } = await measured;
     const failedChecks = await Promise.all(checks.map(problemsOf));

@@ -13,6 +13,8 @@ import { type Deployment, type Environment, type Kind, metricsOf } from "./deplo
 export interface Condition {
   /** The only kind of deployment to which the condition applies. */
   readonly only?: Kind;
+  /** Limits a kind of deployment to these operations, because the others would only repeat other cells. */
+  readonly operations?: Partial<Record<Kind, readonly string[]>>;
   /** Applies to every process on the hosts, from the first start. */
   readonly environment?: Environment;
   /** Runs when an operation calls `start`. Use `afterwards` to end the condition. */
@@ -43,30 +45,35 @@ const OPERATOR_FILES = [
   ...["lost+found/#12", "member.bak/identity"].map((name) => ({ folder: ".", name })),
 ];
 
+/** For a condition of a host's files, three members differ from one only in these operations. */
+const ON_ONE_HOST = { production: ["login", "restart", "snapshot"] };
+const LARGE_COPIES = ["defragmentation", "backup", "compaction"];
+
 export const CONDITIONS: Readonly<Record<string, Condition>> = {
   normal: {},
-  "low-disk": {
-    begin: async (deployment, afterwards) => {
-      const free = await fillVolumes(deployment, 24 * MIB);
-      afterwards(() => delay(2 * COMMIT_MS).then(free));
-    },
-  },
+  "fairly-low-disk": { only: "server", operations: { server: LARGE_COPIES }, begin: leaveFree(96 * MIB) },
+  "low-disk": { begin: leaveFree(24 * MIB) },
+  "almost-full-disk": { only: "server", operations: { server: ["put", "compaction"] }, begin: leaveFree(2 * MIB) },
   "briefly-full-disk": {
     begin: async (deployment, afterwards) => {
       const free = await fillVolumes(deployment, 0);
+      await delay(NOTICE_MS);
       const freed = delay(10_000 - NOTICE_MS).then(free);
       afterwards(() => freed);
     },
   },
   "deleted-working-directory": {
+    operations: ON_ONE_HOST,
     begin: ({ hosts }) => {
       for (const { workingDirectory } of hosts) rmSync(workingDirectory, { recursive: true, force: true });
     },
   },
   "read-only-home": {
+    operations: ON_ONE_HOST,
     environment: (writable) => ["unshare", "--mount", "sh", "-ec", READ_ONLY_HOME, writable],
   },
   "operator-files": {
+    operations: ON_ONE_HOST,
     begin: ({ hosts }, afterwards) => {
       for (const { member, volume } of hosts) {
         const dataDir = volume.hostPath(member.dataDir);
@@ -100,6 +107,18 @@ export const CONDITIONS: Readonly<Record<string, Condition>> = {
   }),
 };
 
+/** Fills the volumes, and lets the members measure them. */
+function leaveFree(leftBytes: number): NonNullable<Condition["begin"]> {
+  return async (deployment, afterwards) => {
+    const free = await fillVolumes(deployment, leftBytes);
+    afterwards(() => delay(2 * COMMIT_MS).then(free));
+    // An idle member skips its measurements. The put may be rejected, because of the disk or for lack of a password.
+    await using client = deployment.connect();
+    await client.put("measure", "").catch(() => undefined);
+    await delay(COMMIT_MS + NOTICE_MS);
+  };
+}
+
 /** Another program takes all free space except `leftBytes`. Returns a function that frees the space. */
 async function fillVolumes({ hosts }: Deployment, leftBytes: number): Promise<() => void> {
   // The writes of the preparation must not meet the condition.
@@ -110,7 +129,6 @@ async function fillVolumes({ hosts }: Deployment, leftBytes: number): Promise<()
     return freeBytes() === before;
   });
   for (const { volume } of hosts) volume.fill(leftBytes);
-  await delay(NOTICE_MS);
   return () => {
     for (const { volume } of hosts) volume.free();
   };

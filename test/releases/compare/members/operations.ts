@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import path from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "../../../../src/client/index.ts";
+import { collect } from "../../../support/collect.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { ETCD_35, skipWithoutEtcd35 } from "../../../support/system-programs.ts";
 import { loadEntryPoint } from "../library.ts";
@@ -19,8 +21,13 @@ interface Context extends Phases {
 export interface Operation {
   /** The only kind of deployment to which the operation applies. */
   readonly only?: Kind;
+  /** The only conditions with which the operation is combined. */
+  readonly conditions?: readonly string[];
   run(context: Context): Promise<void>;
 }
+
+/** With the rest of its request, such a value is just below the default limit of 1.5 MiB. */
+const LARGE_VALUE = "v".repeat(1_570_000);
 
 export const OPERATIONS: Readonly<Record<string, Operation>> = {
   put: {
@@ -61,6 +68,46 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       await lease.revoke();
       const areGone = async () => (await client.get("leased/", { prefix: true })).count === 0;
       await eventually("the keys are deleted", areGone, { timeoutMs: TIMEOUT_MS });
+    },
+  },
+  "large-requests": {
+    conditions: ["normal", "low-disk"],
+    async run({ deployment, client, start }) {
+      const { compare, op } = deployment.library;
+      await start();
+      for (const value of ["v".repeat(100_000), LARGE_VALUE]) {
+        await client.put("large/value", value);
+        check((await client.getKey("large/value"))?.text === value, "wrong result");
+      }
+      await client.put(`large/${"k".repeat(100_000)}`, "");
+      // The default limit is 128 conditions, and 128 operations in each branch.
+      const keys = numberedKeys("large/row-", 128);
+      const { succeeded } = await client
+        .txn({
+          when: keys.map((key) => compare.version(key, "=", 0)),
+          do: keys.map((key) => op.put(key, "v".repeat(12_000))),
+          otherwise: keys.map((key) => op.get(key)),
+        })
+        .commit();
+      assert.ok(succeeded);
+      assert.equal((await client.delete("large/", { prefix: true })).deleted, 130);
+    },
+  },
+  "many-streams": {
+    conditions: ["normal"],
+    async run({ deployment, client, start }) {
+      await start();
+      await using resources = new AsyncDisposableStack();
+      const clients = Array.from({ length: 200 }, () => resources.use(deployment.connect()));
+      await Promise.all(clients.map((each) => each.getKey("initial/0")));
+      const keys = numberedKeys("streams/", 3000);
+      const watchers = keys.map((key) => resources.use(client.watch(key)));
+      await Promise.all(watchers.map((watcher) => watcher.ready()));
+      const lease = await client.lease(60);
+      await Promise.all(keys.map((key) => client.put(key, "", { lease })));
+      await Promise.all(watchers.map((watcher) => watcher[Symbol.asyncIterator]().next()));
+      assert.equal((await client.leaseTime(lease, { keys: true })).keys.length, keys.length);
+      await lease.revoke();
     },
   },
   login: {
@@ -154,7 +201,30 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       check(follower.log.includes("snapshot", logLength), "wrong result", "no snapshot was sent");
     },
   },
-  // This one is last, because it leaves a large store behind.
+  // The remaining operations are last, because they leave a large store behind.
+  "large-responses": {
+    conditions: ["normal"],
+    async run({ client, start }) {
+      await start();
+      // Together, these exceed the client's limit of 32 MiB in flight.
+      const keys = numberedKeys("bulk/", 26);
+      await Promise.all(keys.map((key) => client.put(key, LARGE_VALUE)));
+      const { kvs } = await client.get("bulk/", { prefix: true });
+      assert.equal(kvs.length, keys.length);
+      assert.equal((await collect(client.list("bulk/"))).length, keys.length);
+      const startRevision = Math.min(...kvs.map(({ modRevision }) => modRevision));
+      let events = 0;
+      for await (const batch of client.watch("bulk/", { prefix: true, startRevision })) {
+        events += batch.events.length;
+        if (events === keys.length) break;
+      }
+      // A reader may pause, for example while its own disk is busy.
+      let chunks = 0;
+      for await (const _ of client.maintenance.snapshot()) if (chunks++ === 0) await delay(8000);
+      const { prevKvs } = await client.delete("bulk/", { prefix: true, prevKv: true });
+      assert.equal(prevKvs.length, keys.length);
+    },
+  },
   compaction: {
     async run({ deployment, client, start }) {
       const keys = numberedKeys("scattered/", 12_000);
@@ -170,6 +240,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
         if (error.code !== "out-of-range") throw error;
       });
       await assert.rejects(client.get("scattered/0", { revision: revision - 1 }), { code: "out-of-range" });
+      assert.equal((await client.get("scattered/", { prefix: true })).kvs.length, keys.length); // 36 MB in one response
     },
   },
 };

@@ -16,7 +16,11 @@ const HANG_MS = 90_000;
 export const MEMBER_ROWS: readonly Row[] = Object.entries(CONDITIONS).flatMap(([name, condition]) =>
   KINDS.map((kind) => ({
     name: `members/${kind}/${name}`,
-    ...divide(OPERATIONS, (operation) => [condition, operation].every(({ only = kind }) => only === kind)),
+    ...divide(OPERATIONS, (operation, operationName) => {
+      const suitsKind = [condition, operation].every(({ only = kind }) => only === kind);
+      const isListed = condition.operations?.[kind]?.includes(operationName) ?? true;
+      return suitsKind && isListed && (operation.conditions?.includes(name) ?? true);
+    }),
     isSimulated: false,
     tolerance: TOLERANCE,
     run: (request: RowRequest) => runRow(kind, condition, request),
