@@ -3,6 +3,9 @@
 // A member has one thread, so no request may block it for more than about 10 ms. Work that grows with the store or the
 // request is a generator, which calls `spend` as it goes and yields when the step is used up. The budget counts
 // operations instead of time, so the simulator sees the same steps in every run.
+//
+// Steps take longer while V8 marks a large heap for a full garbage collection. It then interrupts the thread for up to
+// 5 ms after every 64 KiB that the thread allocates.
 
 /** The costs of operations, in units of about 0.1 µs. */
 export const COST = { visitKey: 1, readRecord: 20, changeKey: 40, perKilobyte: 2 } as const;
