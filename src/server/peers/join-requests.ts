@@ -1,4 +1,4 @@
-// The POST requests of --initial-cluster-state=auto on the peer port. docs/internals/peer-http.md describes them.
+// The POST requests of --initial-cluster-state=auto on the peer port. docs/internals/peer-protocol.md lists them.
 import * as z from "zod";
 import { printable } from "../../base/index.ts";
 import { peerAddressOf } from "../../db/adapters/peers/index.ts";
