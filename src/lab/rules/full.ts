@@ -1,4 +1,5 @@
 // The rules of the simulated system `full`, which are checked only against the results that clients observe.
+// The "history" is the sequence of all changes to the store.
 import type { RuleFamily } from "./rule.ts";
 
 export const FULL_RULES = {

@@ -1,4 +1,4 @@
-// The rules that simulations check, each declared once with its name and explanation. See docs/reference/rules.md.
+// The rules that simulations check, each declared once with its name and its meaning, which failure reports print.
 export type { FullRule } from "./full.ts";
 export type { JoinRule } from "./join.ts";
 export type { Rule, StoryKind } from "./rule.ts";

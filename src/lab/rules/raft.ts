@@ -1,4 +1,5 @@
-// The rules of Raft: elections, the log, snapshots, membership and liveness.
+// The rules of Raft: elections, the log and snapshots (R), membership (M), the state machine (S), durability (D), and
+// liveness.
 import type { RuleFamily, RuleWording } from "./rule.ts";
 
 const PERSISTENT_STATE: RuleWording = {

@@ -4,13 +4,13 @@
 export type RuleFamily = Readonly<Record<string, Rule>>;
 
 export interface Rule {
-  /** The property that must hold, as a sentence. */
+  /** The property that must hold, as a sentence. Failure reports print it. */
   readonly meaning: string;
   /** The template that explains a violation. By default, the explanation lists the chain of events that led to it. */
   readonly story?: StoryKind;
   /** Set if clients can observe a violation. The explanation then includes a linearizability check of their history. */
   readonly isAboutAnswers?: true;
-  /** The wording for explanations. If omitted, an explanation quotes the rule's name and the violation's detail. */
+  /** The wording for explanations. If omitted, an explanation quotes the name, the violation's detail and `meaning`. */
   readonly words?: RuleWording;
 }
 

@@ -1,4 +1,5 @@
 // The rules of the transport between members, which the systems `full` and `join` check.
+// A "working link" connects two running members that have had no recent fault (lab/engine/peers/transport-judge.ts).
 import type { RuleFamily } from "./rule.ts";
 
 export const TRANSPORT_RULES = {

@@ -20,6 +20,7 @@ import { StatusLines, writeStderr, writeStdout } from "../../../platform/termina
 import { ConfigError, integer } from "../../flags.ts";
 import { packageVersion, programName } from "../../package.ts";
 import { type SystemFlag, systemOption } from "../simulate/options.ts";
+import { ruleMeaningLines } from "../simulate/rule-meaning.ts";
 
 interface ShrinkFlags {
   readonly seed: number;
@@ -82,6 +83,7 @@ async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
     );
   writeOutput(flags.out, ""); // fail before the search if the file is not writable
   writeStderr(`keelson: seed ${seed} breaks ${report.violation.oracle}: ${report.violation.rule}\n`);
+  for (const line of ruleMeaningLines(report.violation.rule)) writeStderr(`${line}\n`);
   const { last, how } = await shrinkUntilStopped(scenarioOf(report), flags);
   if (last === undefined) {
     writeStdout(`seed ${seed} fails, but replaying its decisions does not; no scenario written\n`);

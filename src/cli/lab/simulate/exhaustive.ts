@@ -10,6 +10,7 @@ import {
 import { StatusLines } from "../../../platform/terminal/index.ts";
 import type { ValueParser } from "../../flags.ts";
 import { formatElapsed } from "./progress.ts";
+import { ruleMeaningLines } from "./rule-meaning.ts";
 
 /** A search with these bounds takes a few minutes. */
 export const DEFAULT_BOUNDS: SearchBounds = { timeouts: 2, proposals: 1, crashes: 1 };
@@ -84,6 +85,7 @@ export function formatExhaustive({
     `3 replicas, up to ${pluralize(timeouts, "timeout")}, ${pluralize(proposals, "proposal")} and ${pluralize(crashes, "crash", "crashes")}; messages lost, late and repeated`,
     `${states.toLocaleString("en-US")} states, ${steps.toLocaleString("en-US")} steps in ${formatElapsed(wallMs)}: ${outcome}`,
     ...(violation === undefined ? [] : [`${violation.oracle}: ${violation.rule}: ${violation.detail}`]),
+    ...(violation === undefined ? [] : ruleMeaningLines(violation.rule)),
     ...path.map((step, at) => `${String(at + 1).padStart(4)}  ${step}`),
   ].join("\n");
 }

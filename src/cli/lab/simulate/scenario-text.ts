@@ -3,6 +3,7 @@
 import { invokeText, returnText, stateText } from "../../../lab/analysis/index.ts";
 import type { Decision, Scenario, SeedReport } from "../../../lab/simulator/index.ts";
 import type { SendEvent, TraceEvent } from "../../../lab/trace/index.ts";
+import { ruleMeaningLines } from "./rule-meaning.ts";
 
 /** The number of final rows to show in full. Earlier rows are shown only if they are significant, such as crashes. */
 const LAST_ROWS = 40;
@@ -103,6 +104,7 @@ export function outcomeText({ violation, virtualMs, traceHash }: SeedReport): st
   return [
     `${oracle}: ${rule} at ${(at / 1000).toFixed(3)} s; ${time}`,
     ...detail.split("\n").map((line) => `  ${line}`),
+    ...ruleMeaningLines(rule),
   ].join("\n");
 }
 

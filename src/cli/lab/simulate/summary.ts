@@ -15,6 +15,7 @@ import { unwantedSituations } from "../../../lab/simulator/index.ts";
 import { type Paint, paintFor } from "../../../platform/terminal/index.ts";
 import { counterLabel } from "./counter-labels.ts";
 import { formatElapsed } from "./progress.ts";
+import { ruleMeaningLines } from "./rule-meaning.ts";
 
 /** More failing seeds than this are only counted. */
 const FAILURES_SHOWN = 20;
@@ -77,7 +78,7 @@ function replayCommand(
   return `${program} ${shellWords([...words, ...(job.twice ? ["--twice"] : [])])}`;
 }
 
-/** Formats a failing seed: the rule, the detail, and the commands that replay it. */
+/** Formats a failing seed: the rule, the detail, the meaning of the rule, and the commands that replay the seed. */
 export function formatFailure(failed: FailedSeed, { colors, program, job }: FailureOptions): string {
   const { seed, config, oracle, rule, detail, at } = failed;
   const paint = paintFor({ colors });
@@ -86,6 +87,7 @@ export function formatFailure(failed: FailedSeed, { colors, program, job }: Fail
   return [
     `${paint("bad", "failed")} seed ${seed}${where}: ${oracle}: ${rule}${when}`,
     ...detail.split("\n").map((line) => `  ${line}`),
+    ...ruleMeaningLines(rule),
     `  again:  ${replayCommand({ program, job }, { seed, config })}`,
     `  look:   ${replayCommand({ program, job: { ...job, twice: false } }, { seed, config })} --view`,
   ].join("\n");

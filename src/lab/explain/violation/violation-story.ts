@@ -45,9 +45,7 @@ export function violationStory(
   const draft = specificStory(recording, broken) ?? chainStory(recording, broken);
   const toChange = draft.toChange ?? (words && say`${words.toChange}`);
   const order = rule?.isAboutAnswers ? legalOrder(recording) : undefined;
-  const repeatsTitle = shortDetail(violation) === violation.rule || isFailedAssertion(violation);
-  const reportedDetail = repeatsTitle ? undefined : say`${shortDetail(violation)}.`;
-  const detail = draft.detail ?? (words === undefined ? reportedDetail : say`${words.harm}`);
+  const detail = draft.detail ?? (words === undefined ? reportedDetail(broken) : say`${words.harm}`);
   return {
     badge:
       draft.badge ??
@@ -79,6 +77,14 @@ function defaultTitle({ violation, replicas: [replica], rule }: BrokenRule): Phr
   if (violation.oracle === "assertion") return say`A member stopped with an error: ${violation.rule}`;
   if (words === undefined) return say`Invariant violated: ${violation.rule}`;
   return say`${replica ?? "A member"} ${words.did}`;
+}
+
+/** The violation's detail, unless it repeats the title, followed by the meaning of a declared rule. */
+function reportedDetail({ violation, rule }: BrokenRule): Phrase | undefined {
+  const repeatsTitle = shortDetail(violation) === violation.rule || isFailedAssertion(violation);
+  const sentences = repeatsTitle ? [] : [`${shortDetail(violation)}.`];
+  if (rule !== undefined) sentences.push(`The rule: ${rule.meaning}`);
+  return sentences.length === 0 ? undefined : say`${sentences.join(" ")}`;
 }
 
 /** The first line of a violation's detail, without its dumps of stores and members. */
