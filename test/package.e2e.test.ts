@@ -1,6 +1,15 @@
 // The installed package: its exports and types, its programs, and the files that it holds.
 import assert from "node:assert/strict";
-import { copyFileSync, cpSync, globSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { testInstalledEmbedded } from "./embedded/installed.ts";
@@ -211,6 +220,21 @@ test("the README example runs its job only on the first run", () => {
   writeFileSync(path.join(project, "hello.ts"), code);
   assert.equal(run("node", ["hello.ts"], project), "mail sent\n");
   assert.equal(run("node", ["hello.ts"], project), "");
+});
+
+test("the packed README links only to packaged files, and the clone's README keeps its links to the sources", () => {
+  const installed = path.join(project, "node_modules", "keelson");
+  const readme = readFileSync(path.join(installed, "README.md"), "utf8");
+  const targets: readonly string[] = readme.match(/(?<=\]\(|src="|srcset=")(?!https?:)[^)"#]+/g) ?? [];
+  assert.ok(targets.includes("docs/start.md"));
+  assert.deepEqual(
+    targets.filter((target) => !existsSync(path.join(installed, target))),
+    [],
+  );
+  const original = readFileSync(path.join(ROOT, "README.md"), "utf8");
+  const [, label, source] = /\[([^\]]+)\]\((src\/[^)]+)\)/.exec(original) ?? assert.fail("no link into src/");
+  assert.ok(readme.includes(`${label} (\`${source}\`)`));
+  assert.equal(readme.split("\n").length, original.split("\n").length);
 });
 
 test("the example service runs from the installed package", async () => {
