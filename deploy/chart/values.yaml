@@ -1,6 +1,8 @@
-# Default values for the Keelson chart. See docs/operate/kubernetes-values.md. Helm rejects values that are not listed here.
+# Default values for the Keelson chart. See docs/operate/kubernetes.md.
+# Helm rejects values that are not listed here, except inside `flags`, `global` and Kubernetes structures.
 
-# For a parent chart, with `condition: keelson.enabled` in its dependency.
+# For a parent chart, with `condition: keelson.enabled` in its dependency, or `ALIAS.enabled` if it has an alias:
+#   - {name: keelson, version: VERSION, repository: "file://../keelson/deploy/chart", alias: etcd, condition: etcd.enabled}
 # enabled: true
 
 # The number of members. When you scale down, a majority of the current members must remain. 0 stops all members but keeps their data.
@@ -19,8 +21,11 @@ image:
   pullSecrets: []
 
 # Whether global.imageRegistry, global.imagePullSecrets, global.storageClass and global.defaultStorageClass apply.
+# The registry replaces that of the Keelson and rclone images. The pull secrets, each NAME or {name: NAME}, add to image.pullSecrets.
+# The storage class, or else the default one, is for volumes without a className; "-" means no class. An existing backup volume keeps its class.
 # With auto, they apply unless the release was first installed by a chart older than 0.4.0.
 # With `helm template` and Argo CD, set true or false.
+# Before you enable it for an existing release, check that the registry has the image and that the storage class stays the same.
 useGlobals: auto
 
 # Additional flags for `keelson serve`, without the dashes. Example: {auto-compaction-retention: 1h}
@@ -99,12 +104,14 @@ backup:
   # A PVC that you manage. If empty, the chart creates a PVC, which `helm uninstall` leaves in place.
   existingClaim: ""
   # The volume must have space for at least two backups. If it cannot hold `keep` + 1 backups, fewer are kept.
+  # To grow the volume, upgrade with a larger size.
   size: 16Gi
   className: ""
   # s3://BUCKET/PREFIX, or an rclone path. Every backup is copied to NAMESPACE/NAME below it. Nothing is ever deleted there.
   copyTo: ""
   # For recovery from quorum loss: saves the data of the pod with this ordinal as survivor-NUMBER.db. Requires `replicas: 0`.
   # survivor: 0
+
 # Restores a backup when the release is installed. Requires `helm install`; `helm template` is not supported.
 restore:
   # A running etcd or Keelson, as http://HOST:PORT or https://HOST:PORT. Or a file: s3://BUCKET/FILE, https://HOST/FILE, or an rclone path.
@@ -122,9 +129,10 @@ rclone:
   # Defaults to docker.io/rclone/rclone:1.73.3.
   image: ""
   # A secret whose keys become rclone's environment variables, such as AWS_ACCESS_KEY_ID and RCLONE_S3_ENDPOINT.
+  # For storage other than S3, define a remote with RCLONE_CONFIG_* variables, and use REMOTE:PATH as the path.
   existingSecret: ""
 
-# Every member serves /metrics on the port `metrics`, without TLS.
+# Every member serves /metrics on the port `metrics` (2381), without TLS.
 metrics:
   # Histograms for every RPC.
   extensive: false
@@ -145,7 +153,9 @@ topologySpreadConstraints: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# For Job pods only, for example to configure a service mesh sidecar.
+# For Job pods only. In a service mesh, a sidecar that never exits keeps the Jobs, and therefore Helm, waiting.
+# Use a native sidecar, as with the annotation {sidecar.istio.io/nativeSidecar: "true"}. If the mesh accepts connections
+# from outside, you can instead disable injection, as with the label {sidecar.istio.io/inject: "false"}.
 jobPodAnnotations: {}
 jobPodLabels: {}
 
@@ -164,6 +174,7 @@ podSecurityContext:
     type: RuntimeDefault
 # If true, the chart omits runAsUser, runAsGroup and fsGroup unless you have changed them, so that OpenShift assigns its own.
 # auto means true on OpenShift, unless the members already run with a fixed user.
+# Argo CD and a reinstall cannot see that user, so set false if the members have run with the IDs above.
 openShift: auto
 
 jobResources:
@@ -174,6 +185,7 @@ jobResources:
     memory: 256Mi
 
 # How long the cluster's DNS may return a pod's former address. The first readiness probe is delayed by half of this time.
+# This slows a rolling restart, so that members can resolve each other's new addresses.
 # Set 0 for a single member: it has no peer to find.
 dnsCacheSeconds: 30
 
@@ -182,6 +194,7 @@ ipv6: false
 
 # These are part of the members' addresses, so don't change them after installation.
 # Objects are named RELEASE-NAME. NAME is nameOverride, else the alias in a parent chart, else keelson. fullnameOverride replaces the whole name.
+# Each alias is a separate cluster. If RELEASE contains NAME, the name is just RELEASE, so two aliases can collide: set fullnameOverride for one.
 nameOverride: ""
 fullnameOverride: ""
 clusterDomain: cluster.local

@@ -129,7 +129,7 @@ describe("Helm chart values", { skip: skipWithout("helm") }, () => {
     const objects = await objectsOf("fullnameOverride=keelson");
     const { metadata, spec } = objects.find(({ kind }) => kind === "Service");
     const address = `${metadata.name}:${spec.ports[0].port}`;
-    const section = new Section("kubernetes-platforms", "APISIX and Milvus");
+    const section = new Section("kubernetes", "APISIX and Milvus");
     assert.deepEqual(parse(section.next().text).externalEtcd.host, [`http://${address}`]);
     assert.deepEqual(parse(section.next().text).externalEtcd.endpoints, [address]);
   });
