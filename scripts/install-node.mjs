@@ -20,7 +20,10 @@ import path from "node:path";
 import { fileURLToPath } from "node:url";
 import { npmCi } from "./npm-ci.mjs";
 
-/** The pinned version. docs/internals/dependencies.md explains how to update it. */
+/**
+ * The pinned version. To update it, choose a version that `npm view PACKAGE versions` lists for all PACKAGES, and
+ * replace each `integrity` with the output of `npm view PACKAGE@VERSION dist.integrity`.
+ */
 export const NODE_VERSION = "24.18.1";
 
 const NODE_MAJOR_MIN = 24;

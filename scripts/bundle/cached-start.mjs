@@ -6,6 +6,8 @@
 //
 // Idea: the program is one script, whose compiled code V8 can export at any time. The program calls
 // `import.meta.saveCode` when it has done the work that later starts will repeat.
+// Compared with Node's cache, this saves 19% of `keelson get` and 8% of an embedded `open()` (medians of 40 and 25
+// alternating pairs of runs, on two cores with Node 24.18.1).
 //
 // V8 runs cached code without checking it. So a file is used only if no other user could have written it, and if its
 // checksum is right. Any other file is replaced. Without a usable directory, startup is merely slower.
