@@ -35,6 +35,13 @@ Each line is {"key":"...","value":"..."}. Bytes that are not UTF-8 go into
 "key_base64" or "value_base64" instead. Keys with a lease, such as locks, are
 skipped. Redirect the output to a file, and load it with \`keelson import\`.
 
+--command-timeout applies to each request of up to 128 keys, so raise it for large
+values on a slow network. A failed export is incomplete: check the exit status.
+
+With --snapshot, the checksum is verified before the first line is printed, and the
+file is never changed. The command reads the file twice, and needs about 110 MB of
+memory plus about 500 bytes for each key under the prefix.
+
 To recover deleted or overwritten keys, see ${manualPage("operate/backup")}`;
 
 /**

@@ -33,7 +33,23 @@ Examples:
 
 The whole input is validated before the first write. The size limit is ${formatBytes(DATA_BYTES_MAX)}
 and ${IMPORT_KEYS_MAX} keys. Unchanged keys, and keys that have a lease in the input or in
-the cluster, are skipped. After a failure, it is safe to run the import again.`;
+the cluster, are skipped. After a failure, it is safe to run the import again.
+
+Keys are written in input order, in atomic batches of up to 128 keys and 1 MiB. After
+SIGINT or SIGTERM, the command waits up to --command-timeout for the current batch,
+and reports what was written. A value, plus twice its key, plus about 50 bytes, must
+fit the server's --max-request-bytes. A dry run checks neither this limit nor your
+write permissions.
+
+From etcdctl, output that was truncated by --limit is rejected. A response without
+any values may come from --keys-only, so it can create empty keys but not erase values.
+
+A record with a "flags" field is read as Consul's, and its value is decoded from base64,
+so keep that field if you edit the file. Consul's flags, namespaces and partitions are
+not imported.
+
+Exit status: 1 the import failed or was interrupted; 2 the input is invalid, and
+nothing was written.`;
 
 export function importCommand(): Command {
   return new DatabaseCommand("import")
