@@ -38,8 +38,8 @@ export function numberIn(cell = ""): number {
   return Number.parseFloat(cell.replaceAll(",", ""));
 }
 
-/** Formats the first column and the named columns (by default, all) in Markdown. */
-export function formatTable(table: Tabulated, columns = table.head.slice(1)): string {
+/** Formats the first column and the named columns in Markdown. */
+export function formatTable(table: Tabulated, columns: readonly string[]): string {
   const head = [...table.head.slice(0, 1), ...columns];
   const rows = table.rows.map((row) => head.map((column) => cellOf(table, row, column).replace(/^\d+$/, grouped)));
   return markdownTable(head, rows);

@@ -1,10 +1,10 @@
-// The tables of docs/evidence/reliability.md.
+// The generated parts of docs/evidence/reliability.md. Further figures are only in results.json.
 import assert from "node:assert/strict";
 import type { JoinCounterName } from "../../src/lab/join/coverage-counters.ts";
 import { grouped, markdownTable, type Page } from "./blocks.ts";
 import type { Campaign } from "./campaign-part.ts";
 import type { Printed } from "./part.ts";
-import { cellOf, formatTable, numberIn } from "./printed-table.ts";
+import { cellOf, numberIn, type Tabulated } from "./printed-table.ts";
 import type { ReliabilityResults } from "./reliability-parts.ts";
 
 const CAMPAIGNS = ["members", "full", "join", "core", "twice"] as const;
@@ -16,17 +16,8 @@ export const RELIABILITY_PAGE: Page<ReliabilityResults> = {
   blocks: [
     { name: "summary", needs: [...CAMPAIGNS, ...RUNS], write: summary },
     { name: "simulation", needs: CAMPAIGNS, write: simulation },
-    { name: "exclusions", needs: ["join"], write: exclusions },
-    {
-      name: "coverage",
-      needs: ["coverage"],
-      write: ({ coverage }) => [formatTable(coverage, ["code lines", "reached"])],
-    },
-    { name: "faults", needs: ["kills", "network", "soak"], write: faults },
-    { name: "unattended", needs: ["unattended"], write: unattendedOperation },
+    { name: "coverage", needs: ["coverage"], write: codeCoverage },
     { name: "endurance", needs: ["endurance"], write: enduranceRun },
-    { name: "engine", needs: ["engine"], write: storageEngine },
-    { name: "pm2", needs: ["pm2"], write: ({ pm2 }) => [markdownTable(["metric", "value"], pm2.rows)] },
     { name: "programs", needs: ["programs"], write: applicationBugs },
   ],
 };
@@ -38,14 +29,15 @@ function summary(results: ReliabilityResults): string[] {
   const count = (run: Printed, pattern: RegExp): string => grouped(find(run, pattern));
   const violations = (run: Printed): string => count(run, /^violations: (\d+)/);
   const operations = (run: Printed): string => `${count(run, /^operations: (\d+)/)} operations`;
-  const ifMeasured = (run: Printed | undefined, cells: (run: Printed) => string[]): string[] =>
+  const failed = ({ hasFailed }: Printed | Tabulated): string => (hasFailed ? "1" : "0");
+  const ifMeasured = <Result>(run: Result | undefined, cells: (run: Result) => string[]): string[] =>
     run === undefined ? ["not measured yet", ""] : cells(run);
   const rows = [
     ["deterministic simulation", `${total(({ totals }) => totals.runs)} runs`, total(({ totals }) => totals.failing)],
     [
       "exhaustive search of the Raft core",
       `${find(exhaustive, /([\d,]+) states/)} states, with up to ${find(exhaustive, /up to ([^;]+);/)}`,
-      exhaustive.hasFailed ? "1" : "0",
+      failed(exhaustive),
     ],
     ["real cluster with crashes", operations(kills), violations(kills)],
     ["real cluster with network faults", operations(network), violations(network)],
@@ -68,7 +60,11 @@ function summary(results: ReliabilityResults): string[] {
     ],
     [
       "storage engine test",
-      ...ifMeasured(results.engine, (run) => [`${count(run, /^commits: (\d+)/)} commits`, run.hasFailed ? "1" : "0"]),
+      ...ifMeasured(results.engine, (run) => [`${count(run, /^commits: (\d+)/)} commits`, failed(run)]),
+    ],
+    [
+      "workers under pm2",
+      ...ifMeasured(results.pm2, (run) => [`${rowOf(run, "acknowledged writes")[1]} writes`, failed(run)]),
     ],
     [
       `differential test against ${differential.peer}`,
@@ -80,48 +76,30 @@ function summary(results: ReliabilityResults): string[] {
 }
 
 function simulation(results: ReliabilityResults): string[] {
-  const rows = CAMPAIGNS.map((name) => {
-    const { totals, figures, gaps } = results[name];
-    const { runs, failing, answered, operations } = totals;
-    const completed = answered === undefined ? grouped(operations) : `${grouped(answered)} of ${grouped(operations)}`;
-    return [name, grouped(runs), grouped(failing), figures.virtualHours.toFixed(1), completed, grouped(gaps.length)];
-  });
+  const gaps = CAMPAIGNS.map((name) => `${results[name].gaps.length} in \`${name}\``);
+  const { runs, coverage } = results.join.totals;
+  const excluded = coverage[ANY_EXCLUSION] ?? assert.fail(`join has no counter "${ANY_EXCLUSION}"`);
   const failures = CAMPAIGNS.flatMap((name) =>
     [...Map.groupBy(results[name].totals.failures, ({ rule }) => rule)].map(
       ([rule, [first]]) => `- \`${name}\` violates the rule "${rule}", first with seed ${first?.seed}.`,
     ),
   );
-  return [
-    markdownTable(["part", "seeds", "violations", "simulated hours", "operations completed", "coverage gaps"], rows),
-    ...(failures.length === 0 ? [] : [failures.join("\n")]),
+  const lines = [
+    `- Coverage gaps: ${gaps.join(", ")}.`,
+    `- Of the ${grouped(runs)} \`join\` runs, ${grouped(excluded)} had at least one exclusion.`,
+    ...failures,
   ];
+  return [lines.join("\n")];
 }
 
-function exclusions({ join: { totals } }: ReliabilityResults): string[] {
-  const excluded = totals.coverage[ANY_EXCLUSION] ?? assert.fail(`join has no counter "${ANY_EXCLUSION}"`);
-  return [`Of the ${grouped(totals.runs)} \`join\` runs, ${grouped(excluded)} had at least one exclusion.`];
-}
-
-function faults(results: ReliabilityResults): string[] {
-  const rows = (["kills", "network", "soak"] as const).map((name) => {
-    const counts = find(results[name], /^faults: (.*)$/).split(", ");
-    return [name, counts.filter((count) => !count.startsWith("0 ")).join(", ")];
-  });
-  return [markdownTable(["part", "injected faults"], rows)];
-}
-
-function unattendedOperation({ unattended: run }: ReliabilityResults): string[] {
-  const rows = [
-    ["data written", find(run, /^acknowledged: (.*)$/)],
-    ["manual commands needed", find(run, /^commands of a person: (\d+)/)],
-    ["memory in each third of the run", find(run, /^memory of the largest member: (.*) by thirds/)],
-    ["disk space in each third of the run", find(run, /^disk of the largest member: (.*) by thirds/)],
-  ];
-  return [markdownTable(["metric", "value"], rows)];
+function codeCoverage({ coverage }: ReliabilityResults): string[] {
+  const reached = (folder: string): string => cellOf(coverage, rowOf(coverage, folder), "reached").replace(" ", "");
+  const total = `The seeds reached ${reached("all")} of the measured lines`;
+  return [`${total}, and ${reached("db/adapters")} of the adapters for the real disk and storage engine.`];
 }
 
 function enduranceRun({ endurance: run }: ReliabilityResults): string[] {
-  const metrics = ["written", "CPU time per put", "peak memory", "peak disk use", "peak disk use between events"];
+  const metrics = ["peak memory", "peak disk use"];
   const rows = metrics.map((name) => [name, ...find(run, new RegExp(`^  ${name}: (.*)$`)).split(", ")]);
   const outcomes = [...run.stdout.matchAll(/^ {2}(.+): (.+) \((\d+)\)$/gm)].map(([, ...cells]) => cells);
   return [
@@ -131,17 +109,17 @@ function enduranceRun({ endurance: run }: ReliabilityResults): string[] {
   ];
 }
 
-function storageEngine({ engine }: ReliabilityResults): string[] {
-  const head = ["seeds passed", "commits", "kills", "defragmentations"];
-  return [markdownTable(head, [head.map((name) => grouped(find(engine, new RegExp(`^${name}: (\\d+)`))))])];
-}
-
 function applicationBugs({ programs }: ReliabilityResults): string[] {
   const firstSeeds = programs.rows.map((row) => numberIn(cellOf(programs, row, "first"))).filter(Number.isFinite);
   const found = `The simulator found the bug in ${firstSeeds.length} of ${programs.rows.length} applications`;
   return [
     firstSeeds.length === 0 ? `${found}.` : `${found}, and needed at most ${Math.max(...firstSeeds)} seeds for those.`,
   ];
+}
+
+/** Returns the row whose first cell is `name`. Throws if the table has no such row. */
+function rowOf({ command, rows }: Tabulated, name: string): readonly string[] {
+  return rows.find(([first]) => first === name) ?? assert.fail(`${command} printed no row "${name}"`);
 }
 
 /**
