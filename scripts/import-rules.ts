@@ -137,6 +137,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "client",
     "embedded",
     ...TRACES,
+    "lab/rules",
     "lab/explain",
     "lab/analysis",
     "lab/simulator",
