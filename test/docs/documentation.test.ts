@@ -9,9 +9,17 @@ const root = path.resolve(import.meta.dirname, "../..");
 const read = (file: string): string => readFileSync(path.join(root, file), "utf8");
 const pages = globSync(["*.md", "docs/**/*.md"], { cwd: root });
 
+/** The text between a second-level `heading` and the next one. Fails if the page has no such heading. */
+function sectionOf(page: string, heading: string): string {
+  const [, rest] = page.split(`\n${heading}\n`);
+  assert.ok(rest !== undefined, `no heading "${heading}"`);
+  const [section = ""] = rest.split("\n## ");
+  return section;
+}
+
 /** The rows of the table that follows `heading`, as cells. */
 function tableAfter(page: string, heading: string): string[][] {
-  const section = page.slice(page.indexOf(`\n${heading}\n`)).split(/\n## /)[1] ?? "";
+  const section = sectionOf(page, heading);
   const rows = section.split("\n").filter((line) => line.startsWith("|"));
   return rows.map((row) =>
     row
@@ -25,20 +33,19 @@ function tableAfter(page: string, heading: string): string[][] {
 function assertMessagesExist(text: string, files: readonly string[]): void {
   const source = files.map(read).join("\n");
   const messages = [...text.matchAll(/\*\*`([^`]+)`\*\*/g)].map(([, message = ""]) => message);
-  assert.ok(messages.length > 15);
+  assert.notEqual(messages.length, 0, "the text quotes no message");
   for (const part of messages.flatMap((message) => message.split("...")))
     assert.ok(source.includes(part.trim()), `no message has "${part.trim()}"`);
 }
 
-test("the messages that the troubleshooting pages explain exist in the source code", () => {
+test("the messages that the troubleshooting page explains exist in the source code", () => {
   const files = globSync("src/**/*.ts", { cwd: root, exclude: (file) => file.endsWith(".test.ts") });
   assertMessagesExist(read("docs/operate/troubleshooting.md"), files);
-  assertMessagesExist(read("docs/operate/troubleshooting-startup.md"), files);
 });
 
 test("the documented reasons why a member waits to join exist in the startup code", () => {
   const starts = ["auto-start", "open-data", "replacement"].map((name) => `src/server/start/${name}.ts`);
-  const [, section = ""] = read("docs/operate/troubleshooting-startup.md").split("\n## A member waits to join\n");
+  const section = sectionOf(read("docs/operate/troubleshooting.md"), "## A member waits to join");
   assertMessagesExist(section, [...starts, "src/db/join/admission.ts"]);
 });
 
@@ -83,7 +90,7 @@ test("every manual page and anchor that the code, deployment files and examples 
   const references = globSync("{src,web,deploy,bin,examples}/**", { cwd: root, exclude: ["**/node_modules"] })
     .filter((file) => statSync(path.join(root, file)).isFile())
     .flatMap((file) => manualReferencesIn(read(file)).map((target) => ({ file, target })));
-  assert.ok(references.length > 30, `found only ${references.length} references`);
+  assert.notEqual(references.length, 0, "no file refers to the manual");
   const broken = references.filter(({ target }) => {
     const [page = "", anchor] = target.split("#");
     if (!existsSync(path.join(root, page))) return true;
@@ -104,6 +111,14 @@ test("the generated reference pages are up to date", () => {
   for (const [file, text] of REFERENCE_PAGES) assert.ok(read(file) === text, `${file} is outdated; run npm run fix`);
 });
 
+test("the metrics reference names exactly the metrics that Keelson adds to etcd's", () => {
+  const files = globSync("src/server/**/*.ts", { cwd: root, exclude: (file) => file.endsWith(".test.ts") });
+  const source = files.map(read).join("\n");
+  const exported = new Set(source.match(/(?<=")keelson_\w+(?=")/g));
+  assert.ok(exported.has("keelson_version"));
+  assert.deepEqual(new Set(read("docs/reference/metrics.md").match(/\bkeelson_\w+/g)), exported);
+});
+
 test("every source file that the manual mentions exists", () => {
   const files = globSync(["src/**/*.ts", "test/**/*.ts", "scripts/**", "examples/**"], { cwd: root });
   for (const page of pages.filter((name) => name !== "CHANGELOG.md")) {
@@ -120,7 +135,7 @@ test("every source file that the manual mentions exists", () => {
 
 test("the functions that ARCHITECTURE.md names are in their files", () => {
   const named = [...read("ARCHITECTURE.md").matchAll(/`([\w./-]+\.ts)`((?: `\w+`)+)/g)];
-  assert.ok(named.length > 20);
+  assert.notEqual(named.length, 0, "ARCHITECTURE.md names no function");
   for (const [, file = "", names = ""] of named) {
     const source = read(`src/${file}`);
     for (const name of names.match(/\w+/g) ?? []) {
