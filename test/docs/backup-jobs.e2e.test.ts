@@ -1,4 +1,4 @@
-// The manual's cron jobs for backups, with a `keelson` command that fails on demand.
+// The manual's cron job for backups, with a `keelson` command that fails on demand.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -7,10 +7,10 @@ import { test } from "node:test";
 import { ROOT } from "../support/repository.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 
-function runJob(page: string, { failures = 0, isLocked = false }) {
+function runJob({ failures = 0, isLocked = false }) {
   const cwd = temporaryDirectory();
-  const text = readFileSync(path.join(ROOT, "docs/operate", page), "utf8");
-  const job = /keelson-backup <<'EOF'\n(.*?)\nEOF/s.exec(text)?.[1] ?? assert.fail(`${page} has no cron job`);
+  const text = readFileSync(path.join(ROOT, "docs/operate/production.md"), "utf8");
+  const job = /keelson-backup <<'EOF'\n(.*?)\nEOF/s.exec(text)?.[1] ?? assert.fail("the page has no cron job");
   const script = `
     sleep() { :; }
     keelson() { echo >>attempts; [ "$(wc -l <attempts)" -gt ${failures} ] || { echo aborted >&2; return 1; }; }
@@ -21,11 +21,9 @@ function runJob(page: string, { failures = 0, isLocked = false }) {
   return { status, attempts: readFileSync(path.join(cwd, "attempts")).length };
 }
 
-for (const page of ["backup.md", "production.md"]) {
-  test(`the cron job in ${page} makes up to three attempts, and never overlaps`, () => {
-    assert.deepEqual(runJob(page, {}), { status: 0, attempts: 1 });
-    assert.deepEqual(runJob(page, { failures: 2 }), { status: 0, attempts: 3 });
-    assert.deepEqual(runJob(page, { failures: 9 }), { status: 1, attempts: 3 });
-    assert.deepEqual(runJob(page, { isLocked: true }), { status: 1, attempts: 0 });
-  });
-}
+test("the cron job in production.md makes up to three attempts, and never overlaps", () => {
+  assert.deepEqual(runJob({}), { status: 0, attempts: 1 });
+  assert.deepEqual(runJob({ failures: 2 }), { status: 0, attempts: 3 });
+  assert.deepEqual(runJob({ failures: 9 }), { status: 1, attempts: 3 });
+  assert.deepEqual(runJob({ isLocked: true }), { status: 1, attempts: 0 });
+});

@@ -185,10 +185,10 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
   procedure(["backup", "Back up"], async (section, site) => {
     const [a] = await site.cluster();
     await a.paste(section.next());
-    await a.paste(section.next());
+    await a.machine.run("touch /etc/keelson/admin.env");
+    await a.paste(new Section("production", "Schedule backups").next());
     // Copies of the first backup, dated to the years 1801 to 1968, bring the directory to its limit of 168 files.
     const listing = await a.machine.run(`
-      run-parts --exit-on-error /etc/cron.hourly
       cd /var/backups/keelson
       first=$(ls)
       for year in $(seq 1801 1968); do ln "$first" "$(echo "$first" | sed -E "s/[0-9]{4}/$year/")"; done
