@@ -53,7 +53,7 @@ export async function tryUnauthorizedCalls(stage: RunStage, member: string, call
   const attempts = Object.entries(ACTIONS).map(async ([action, attempt]) => {
     try {
       const revision = await attempt(client, signal);
-      // A member that hasn't applied `auth enable` yet may serve older data (docs/reference/access-control.md). One
+      // A member that hasn't applied `auth enable` yet may serve older data (docs/operate/security.md). One
       // that joined later may not.
       const isLagging = revision !== undefined && revision <= (evidence.authRevision ?? 0);
       if (!(isLagging && stage.initialMembers.includes(member)))

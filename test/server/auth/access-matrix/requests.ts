@@ -1,4 +1,4 @@
-// Requests for every RPC, and who may make them. This is the test's oracle: it follows docs/reference/access-control.md
+// Requests for every RPC, and who may make them. This is the test's oracle: it follows docs/operate/security.md
 // and docs/reference/etcd-compatibility.md, and shares nothing with the product's own table. A request names no secret,
 // so a response that echoes the request reveals none.
 import { create, type DescMethod, type DescService, type Message, type MessageInitShape } from "@bufbuild/protobuf";

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 
 /**
  * The stages of the cluster's history, in order. Data is written in each. A caller that lost its permission may still
- * read older data from a member that lags (docs/reference/access-control.md), so every secret records its stage.
+ * read older data from a member that lags (docs/operate/security.md), so every secret records its stage.
  */
 export const Stage = { beforeAuth: 0, afterAuth: 1, afterRevocation: 2 } as const;
 export type Stage = (typeof Stage)[keyof typeof Stage];
