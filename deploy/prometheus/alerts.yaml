@@ -1,7 +1,22 @@
-# Prometheus alert rules for Keelson. docs/operate/monitoring.md says what to do about each.
+# Prometheus alert rules for Keelson. The description of each alert says what to do; the pages that it names are in the Keelson package.
 #
 # They apply to scrape jobs whose name contains "keelson". The targets of one job, in one Kubernetes namespace if they have that label, count as
 # one cluster.
+#
+# These rules replace those of etcd:
+#
+#   etcdMembersDown, etcdInsufficientMembers       KeelsonMemberDown, KeelsonMajorityDown, KeelsonPeerUnreachable
+#   etcdNoLeader                                   KeelsonNoLeader
+#   etcdHighNumberOfLeaderChanges                  KeelsonFrequentElections
+#   etcdMemberCommunicationSlow                    KeelsonSlowPeer
+#   etcdHighNumberOfFailedGRPCRequests, etcdHighNumberOfFailedProposals
+#                                                  KeelsonFailingRequests
+#   etcdHighFsyncDurations                         KeelsonSlowDisk
+#   etcdDatabaseQuotaLowSpace, etcdExcessiveDatabaseGrowth
+#                                                  KeelsonQuotaAlmostFull, KeelsonMemoryAlmostFull
+#
+# Three have no counterpart. etcdGRPCRequestsSlow requires --metrics extensive. etcdHighCommitDurations measures commits that client writes do
+# not wait for. etcdDatabaseHighFragmentationRatio never fires, because Keelson excludes unused pages from the size that it measures.
 groups:
   - name: keelson
     rules:
@@ -11,6 +26,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is not responding to Prometheus."
+          description: >-
+            Check the network and the member's log, and restart the member. If its data is lost, see
+            docs/operate/membership.md#recover-from-a-lost-disk.
 
       - alert: KeelsonMajorityDown
         expr: avg by (job, namespace) (up{job=~".*keelson.*"}) <= 0.5
@@ -18,6 +36,9 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "At least half of the members of {{ $labels.job }} are not responding to Prometheus."
+          description: >-
+            Check the network, and start the members that are down. If a majority is permanently lost, see
+            docs/operate/backup.md#recover-without-a-majority.
 
       # Pods that are pending or deleted are not scrape targets, so the rules above have no series. This rule looks back one day.
       - alert: KeelsonMembersGone
@@ -26,6 +47,9 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Prometheus no longer finds any member of {{ $labels.job }}."
+          description: >-
+            Find out why the pods are pending or deleted. This alert also fires after you uninstall a cluster or rename its
+            job, and clears after one day.
 
       - alert: KeelsonNoLeader
         expr: etcd_server_has_leader{job=~".*keelson.*"} == 0
@@ -33,6 +57,9 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has no leader, so it serves no writes and no linearizable reads. If the other members have a leader, stop this member until it can reach them, because it can delay calls from Go clients."
+          description: >-
+            Read the member's /readyz response, and check the network and the other members. See
+            docs/operate/troubleshooting.md#the-cluster-has-no-leader.
 
       # Unlike KeelsonMemberDown, this also sees a member that has left service discovery.
       - alert: KeelsonPeerUnreachable
@@ -41,6 +68,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has no connection to member {{ $labels.Remote }}."
+          description: >-
+            Check the network between the members, and search their logs for rejected certificates or secrets. Restart or
+            replace the unreachable member. See docs/operate/membership.md.
 
       # A rolling restart of five members causes up to five changes.
       - alert: KeelsonFrequentElections
@@ -48,6 +78,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The leader of {{ $labels.job }} changed more than 6 times in 15 minutes."
+          description: >-
+            Check the load on the disks, the CPUs and the network. If the latency is normal for your network, raise
+            --heartbeat-interval and --election-timeout on all members.
 
       # The other codes report client errors, and streams end with Unavailable in normal operation.
       - alert: KeelsonFailingRequests
@@ -60,6 +93,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} fails more than 5 % of its requests."
+          description: >-
+            Check that the cluster has a leader and has not reached its storage quota.
 
       - alert: KeelsonSlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*keelson.*"}[5m])) > 0.25
@@ -67,6 +102,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has a 99th percentile WAL fsync latency above 250 ms."
+          description: >-
+            Move other workloads off the disk, or put the write-ahead log (--wal-dir) on a faster disk.
 
       - alert: KeelsonSlowPeer
         expr: histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job=~".*keelson.*"}[5m])) > 0.2
@@ -74,12 +111,18 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has a 99th percentile round-trip time above 200 ms to member {{ $labels.To }}."
+          description: >-
+            Check the load on the CPUs and the network. If this latency is normal for your network, raise
+            --heartbeat-interval and --election-timeout on all members.
 
       - alert: KeelsonCatchUpOverrun
         expr: increase(keelson_catch_up_overruns_total{job=~".*keelson.*"}[30m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "A follower of {{ $labels.instance }} needs another snapshot, because the writes during its catch-up exceeded the log's {{ $labels.limit }} limit."
+          description: >-
+            Reduce the write rate until the follower has caught up, or raise the limit as the leader's log describes. See
+            docs/operate/membership.md#catching-up-under-heavy-write-load.
 
       - alert: KeelsonQuotaAlmostFull
         expr: keelson_quota_used_ratio{job=~".*keelson.*"} > 0.8
@@ -87,6 +130,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The store of {{ $labels.instance }} exceeds 80 % of its quota."
+          description: >-
+            Puts are rejected at 100 %. Delete keys and compact the history, or raise --quota-backend-bytes on every member.
+            See docs/operate/maintenance.md.
 
       - alert: KeelsonMemoryAlmostFull
         expr: keelson_key_memory_used_ratio{job=~".*keelson.*"} > 0.8
@@ -94,6 +140,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The keys of {{ $labels.instance }} exceed 80 % of the key memory limit."
+          description: >-
+            Puts are rejected at 100 %. Delete keys and compact the history, or give every member more memory. See
+            docs/operate/production.md#memory-sizing.
 
       # Volumes of equal size fill up at the same time. A large disk is exempt while a full store and its log would fit.
       - alert: KeelsonDiskAlmostFull
@@ -105,6 +154,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The data volume of {{ $labels.instance }} has less than 20 % free space."
+          description: >-
+            Enlarge the volume, or delete keys, compact and defragment while the members still accept writes. See
+            docs/operate/maintenance.md#volume-size.
 
       # Every member reports every alarm, except for a full disk, which only the affected member reports.
       - alert: KeelsonNoSpace
@@ -112,12 +164,19 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Member {{ $labels.server_id }} of {{ $labels.job }} is out of space. If its disk is full, enlarge the volume. Otherwise, delete keys and compact, or raise the quota or memory limit."
+          description: >-
+            Run keelson endpoint status for the member. If its disk is full, the cluster accepts writes as long as a quorum
+            has space. Otherwise, the member has reached its quota or memory limit, which blocks puts in the whole cluster.
+            See docs/operate/troubleshooting.md.
 
       - alert: KeelsonCorrupt
         expr: max by (job, namespace, server_id) (etcd_debugging_server_alarms{job=~".*keelson.*", alarm_type="CORRUPT"})
         labels: { severity: critical }
         annotations:
           summary: "The members of {{ $labels.job }} have different data. The alarm names member {{ $labels.server_id }}."
+          description: >-
+            All writes are blocked. With --initial-cluster-state=auto, the cluster replaces the corrupt member, unless the
+            alarm names member 0. Otherwise, see docs/operate/troubleshooting.md#writes-fail-with-corrupt-cluster.
 
       # A restore replaces the id, and Prometheus may still have the series of the old members for 5 minutes.
       - alert: KeelsonSeveralClusters
@@ -126,6 +185,9 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The members of {{ $labels.job }} belong to different clusters."
+          description: >-
+            Clients may see different data on different members. Decide which cluster to keep, and stop the members of the
+            other cluster.
 
       - alert: KeelsonClusterConflict
         expr: keelson_cluster_conflict{job=~".*keelson.*"} == 1
@@ -133,6 +195,9 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} is not ready because another cluster lists it as a member."
+          description: >-
+            The member still serves clients that connect directly. Decide which cluster to keep, and stop the members of the
+            other cluster. See docs/operate/joining.md#cluster-isolation.
 
       # The gauge counts the repairs of the last 24 hours, and survives restarts.
       - alert: KeelsonMemberRepaired
@@ -140,6 +205,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} was replaced because of corruption, {{ $value }} of at most 3 times in 24 hours."
+          description: >-
+            Find the cause in the member's log, and check its disk. Delete the quarantined directory when you no longer need
+            it. See docs/operate/joining.md#repairs.
 
       # A repair at startup precedes the counter's first sample, so increase() alone would miss it. The other kinds are routine.
       - alert: KeelsonMembershipRepaired
@@ -152,12 +220,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} changed the membership in an automatic repair of kind {{ $labels.kind }}."
+          description: >-
+            Find the cause in the member's log. If files were corrupt, check the disk. See docs/operate/joining.md.
 
       - alert: KeelsonMemberForked
         expr: keelson_member_waiting{job=~".*keelson.*", cause="forked"} == 1
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has stopped serving, because its committed log has diverged from the leader's. It may have the only copy of acknowledged writes."
+          description: >-
+            Do not delete the member's files. Save its data, and decide whether to keep that data or the cluster's. See
+            docs/reference/disk-rollback.md#recover-from-a-diverged-log.
 
       - alert: KeelsonRepairBlocked
         expr: keelson_member_waiting{job=~".*keelson.*", cause=~"budget|no-room"} == 1
@@ -165,6 +238,9 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot rejoin its cluster without manual intervention. The cause is {{ $labels.cause }}."
+          description: >-
+            The cause budget means that the member has reached its daily repair limit, and no-room that it lacks the disk
+            space for a second copy of its data. See docs/operate/troubleshooting.md#an-automatic-repair-is-blocked.
 
       # These waits may end without intervention. One cause may follow the other.
       - alert: KeelsonMemberWaiting
@@ -173,6 +249,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has been waiting to join its cluster for 10 minutes."
+          description: >-
+            The member's log gives the reason. If the cluster has already replaced this member with another machine, shut
+            this member down. See docs/operate/troubleshooting.md#a-member-waits-to-join.
 
       # The threshold is an eighth of the chart's default volume size. Lower it for smaller disks.
       - alert: KeelsonMovedAsideLarge
@@ -181,6 +260,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The directories that {{ $labels.instance }} has quarantined exceed 1 GiB."
+          description: >-
+            Delete the directories that you no longer need, or set --max-moved-aside to the number of directories to keep.
+            See docs/operate/joining.md#quarantined-directories, or docs/operate/kubernetes-backup.md for Kubernetes.
 
       # Automatic renewal usually begins 30 days before expiry.
       - alert: KeelsonCertificateExpiring
@@ -188,12 +270,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The certificate in {{ $labels.file }} on {{ $labels.instance }} expires in less than 14 days."
+          description: >-
+            Renew the certificate and replace the file. The member reloads it without a restart. See
+            docs/operate/security.md#renew-a-certificate.
 
       - alert: KeelsonRefusingConnections
         expr: increase(keelson_refused_connections_total{job=~".*keelson.*"}[10m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is rejecting connections because it has reached its open file limit."
+          description: >-
+            Raise the member's open file limit (LimitNOFILE in the systemd unit, or ulimit -n), and restart the member.
 
       # From kube-state-metrics, because only the Job knows whether its file was saved and copied. Line by line:
       #   no success for 12 hours;
@@ -215,3 +302,5 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The CronJob {{ $labels.cronjob }} has not succeeded for more than 12 hours."
+          description: >-
+            Read the log of the latest backup Job. See docs/operate/kubernetes-backup.md.

@@ -1,5 +1,6 @@
 # Cases for `promtool test rules`: each alert stays quiet, and then fires. A series has one value per minute.
-rule_files: [../../deploy/prometheus/alerts.yaml]
+# alerts.deploy.test.ts runs them against a copy of the rules without descriptions, so that the cases need not repeat those.
+rule_files: [alerts.yaml]
 evaluation_interval: 1m
 
 tests:

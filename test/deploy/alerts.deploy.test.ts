@@ -1,10 +1,10 @@
 // Tests deploy/prometheus/alerts.yaml: evaluates the rules with promtool, and checks that a real member exports the
 // metrics that they use.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { parse } from "yaml";
+import { parse, stringify } from "yaml";
 import * as z from "zod";
 import * as proto from "../../src/protocol/etcd/proto/index.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
@@ -13,6 +13,7 @@ import { eventually } from "../support/eventually.ts";
 import { ROOT } from "../support/repository.ts";
 import { runProgram } from "../support/run-program.ts";
 import { skipWithout } from "../support/system-programs.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { Channel } from "../support/wire/channel.ts";
 import { callRpc } from "../support/wire/rpcs.ts";
 
@@ -29,7 +30,11 @@ const LATE_METRICS = [
   "etcd_network_peer_round_trip_time_seconds_count",
 ];
 
-const ruleSchema = z.object({ alert: z.string(), expr: z.string(), annotations: z.object({ summary: z.string() }) });
+const ruleSchema = z.object({
+  alert: z.string(),
+  expr: z.string(),
+  annotations: z.object({ summary: z.string(), description: z.string().optional() }),
+});
 const rules = z
   .object({ groups: z.array(z.object({ rules: z.array(ruleSchema) })) })
   .parse(parse(readFileSync(RULES, "utf8")))
@@ -44,14 +49,14 @@ interface Series {
 test("promtool accepts the alerting rules, and their test cases pass", { skip: skipWithout("promtool") }, async () => {
   for (const words of [
     ["check", "rules", "--lint-fatal", RULES],
-    ["test", "rules", CASES],
+    ["test", "rules", copyCasesAndRules()],
   ]) {
     const { status, stdout, stderr } = await runProgram("promtool", words);
     assert.equal(status, 0, stdout + stderr);
   }
 });
 
-test("every alert has a firing test case, a non-firing test case, and an entry in the manual", () => {
+test("every alert has a firing test case, a non-firing test case, and a description", () => {
   const caseSchema = z.object({ alertname: z.string(), exp_alerts: z.array(z.unknown()) });
   const cases = z
     .object({ tests: z.array(z.object({ alert_rule_test: z.array(caseSchema) })) })
@@ -62,8 +67,7 @@ test("every alert has a firing test case, a non-firing test case, and an entry i
     const covered = cases.filter(({ exp_alerts: alerts }) => alerts.length > 0 === fires);
     assert.deepEqual(new Set(covered.map(({ alertname }) => alertname)), names);
   }
-  const manual = readFileSync(path.join(ROOT, "docs", "operate/monitoring.md"), "utf8");
-  assert.deepEqual(new Set(manual.match(/\bKeelson[A-Z]\w+/g)), names);
+  for (const { alert, annotations } of rules) assert.ok(annotations.description, `${alert} has no description`);
 });
 
 test("a member exports every metric, label and label value that the alerting rules use", async () => {
@@ -85,6 +89,19 @@ test("a member exports every metric, label and label value that the alerting rul
     for (const rule of rules.filter(({ expr }) => !expr.includes("kube_cronjob_"))) assertServed(rule, served);
   }
 });
+
+/**
+ * Copies the cases and the rules to a temporary directory, and returns the path of the cases. The copied rules have no
+ * descriptions, because promtool would require every case to repeat them.
+ */
+function copyCasesAndRules(): string {
+  const directory = temporaryDirectory();
+  const omitDescription = (key: unknown, value: unknown): unknown => (key === "description" ? undefined : value);
+  writeFileSync(path.join(directory, "alerts.yaml"), stringify(parse(readFileSync(RULES, "utf8"), omitDescription)));
+  const cases = path.join(directory, "cases.yaml");
+  copyFileSync(CASES, cases);
+  return cases;
+}
 
 async function raiseAlarm(url: string, alarm: number): Promise<boolean> {
   const channel = await Channel.connect(url);
