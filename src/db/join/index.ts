@@ -1,5 +1,5 @@
 // The rules of --initial-cluster-state=auto: how a member without usable data bootstraps or joins a cluster, how the
-// leader admits and replaces members, and how two clusters are kept apart. See docs/reference/joining-rules.md.
+// leader admits and replaces members, and how two clusters are kept apart. See docs/operate/joining.md.
 export {
   addressRefusal,
   JOIN_VERSION,

@@ -75,7 +75,7 @@ export const EPISODE_KINDS = [
 
 export type EpisodeKind = (typeof EPISODE_KINDS)[number];
 
-/** The cases of "Startup" in docs/reference/joining-rules.md, and the starts without `auto`. */
+/** The cases of "Startup" in docs/operate/joining.md, and the starts without `auto`. */
 const STARTS = [
   "starts: restart",
   "starts: new cluster",
