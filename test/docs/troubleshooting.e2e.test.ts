@@ -9,11 +9,7 @@ import { assertCluster, putData, replaceC, startAll } from "./manual/operator.ts
 import { type Block, Section } from "./manual/page.ts";
 import { proceduresOf } from "./manual/procedures.ts";
 
-const { procedure, testEverySectionIsCovered } = proceduresOf([
-  "troubleshooting",
-  "troubleshooting-startup",
-  "upgrading",
-]);
+const { procedure, testEverySectionIsCovered } = proceduresOf(["troubleshooting", "upgrading"]);
 
 const ID_OF_C = 0x49cc23ede3f683b9n;
 const EXAMPLE_LOCK_KEY = "deploy/694d8f2ba0d5ce10";
