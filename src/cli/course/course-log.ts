@@ -40,9 +40,16 @@ export function courseLogCommand(): Command {
     .option("--to <seconds>", "end time", seconds)
     .option("--trace <file>", "trace file, if it is not in the run directory", existingFile)
     .option("--width <columns>", "output width (default: the terminal width, or 120)", integer({ from: 40, to: 1000 }))
-    .addHelpText("after", `\nSymbols: ← received, → sent, ✗ lost, ! printed to stderr. Set NO_COLOR to disable colors.`)
+    .addHelpText("after", HELP)
     .action((path: string, options: CourseLogOptions) => printLog(path, options));
 }
+
+const HELP = `
+Symbols: ← received, → sent, ✗ lost, ! printed to stderr. Set NO_COLOR to disable colors.
+#K36T is the start of a request's MID, t5 is term 5, and "refused" marks a negative reply.
+
+Event types for --type: out and err (a replica's output), flood (dropped output), kill, crash,
+restart, pause, resume, partition, heal, leader, remark, violation, probe and verdict.`;
 
 async function printLog(path: string, options: CourseLogOptions): Promise<void> {
   const run = await readRun(path, { traceFile: options.trace });

@@ -86,7 +86,11 @@ and the merged log run.log. To read the merged log in columns, run
 and lost messages. The report of a failed run ends with a diagnosis, in which
 unproven causes are marked as guesses.
 
-Exit status: 0 all runs passed, 1 at least one failed, 2 invalid flags or configs
+With several runs, --trace inserts -CONFIG-SEED before the extension. A name that
+ends with .gz is compressed. Replicas are not sandboxed: they run as your user.
+
+Exit status: 0 all runs passed, 1 at least one failed, 2 invalid flags or configs,
+3 a bug in Keelson
 Documentation: ${manualPage("course/course-runner")}`;
 
 async function runCourse(names: readonly string[], options: CourseOptions): Promise<void> {

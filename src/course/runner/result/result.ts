@@ -76,25 +76,27 @@ export interface Score {
 
 /** The machine-readable type of a failure or warning. */
 export type VerdictCode =
-  | "died"
+  // Failures, which fail the run.
+  | "died" // A replica exited unexpectedly.
   | "never-said-hello"
-  | "late-hello"
-  | "message-before-hello"
-  | "not-utf8"
-  | "incorrect-message"
-  | "foreign-src"
-  | "incorrect-answer"
-  | "duplicate-answer"
-  | "packet-storm"
-  | "redirect-storm"
+  | "message-before-hello" // The receiver gets no client requests afterwards. With --lenient, only a warning.
+  | "not-utf8" // The runner kills the sender.
+  | "incorrect-message" // Malformed JSON, or invalid fields.
+  | "incorrect-answer" // A wrong value, an unknown MID, or a MID that has already received "redirect" or "fail".
+  | "redirect-storm" // The replicas sent clients too many responses in proportion to `max_packets`.
   | "ignored-sigterm"
-  | "slow-sigterm"
   | "no-replica-left"
-  | "empty-state"
-  | "datagrams-lost"
-  | "send-failed"
-  | "nothing-to-kill"
-  | "log-incomplete";
+  // Warnings.
+  | "late-hello" // A replica sent hello after the clients had started.
+  | "foreign-src" // The `src` field was not the sender's ID.
+  | "duplicate-answer"
+  | "packet-storm" // The messages between replicas reached `max_packets`, and the run was stopped.
+  | "slow-sigterm"
+  | "empty-state" // A replica was restarted without having saved anything in KEELSON_STATE_DIR.
+  | "datagrams-lost" // A socket buffer overflowed. Detected only on Linux.
+  | "send-failed" // The runner could not send a message, which is not the replica's fault.
+  | "nothing-to-kill" // A kill event found no matching replica.
+  | "log-incomplete"; // The runner could not write a log file or the trace.
 
 /** A failure or a warning. */
 export interface RunVerdict {
