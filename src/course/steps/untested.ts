@@ -1,4 +1,4 @@
-// Describes what remains untested after all steps pass. A test checks that the manual lists the same mistakes.
+// Describes what remains untested after all steps pass. The report prints these texts.
 
 /** The scenarios that no step covers. */
 export const UNTESTED_SCENARIOS =
@@ -11,10 +11,12 @@ export const UNTESTED_REQUESTS = "No step sends a `cas` request.";
 /** Known bugs that no step detects. */
 export const UNDETECTED_BUGS: readonly string[] = [
   "Followers campaign while their leader is healthy, but the leader ignores them.",
+  // `follower-timer` cannot tell this from a design that sends nothing while idle, and passes with a note.
   "A follower checks its election timer only when a message arrives, but a candidate's timer works.",
   "A candidate clears its votes only when it learns of a leader, so votes carry over from a failed election.",
   "A follower responds to an append with the last index of its own log, instead of the last index of the append.",
   "A follower deletes all entries after `prevLogIndex` on every append, unless that index is below its commit index.",
+  // With this bug, `late-reply` is not staged.
   "A follower keeps the entries that come after a conflict.",
   "A follower sets its commit index to `leaderCommit`, even if that index is beyond the last entry of the append.",
 ];

@@ -101,7 +101,7 @@ export type RareMistake =
   | "winner-forgets-requests"
   | "loser-forgets-requests";
 
-/** Mistakes that fail no step. docs/course/course-steps.md lists them. */
+/** Mistakes that fail no step. src/course/steps/untested.ts lists them. */
 export type UnseenMistake =
   | "follower-waits-for-datagram"
   | "keeps-earlier-votes"

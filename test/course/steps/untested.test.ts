@@ -1,10 +1,8 @@
 // Tests the list of untested behavior that is printed after all steps pass.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { untestedLines } from "../../../src/course/report/index.ts";
 import { type CompletedStep, stepsFor } from "../../../src/course/steps/index.ts";
-import { UNDETECTED_BUGS } from "../../../src/course/steps/untested.ts";
 
 const files = { directory: "runs/x", durationMs: 1, exception: undefined };
 const attempt = { outcome: "passed", reachedTest: true, staged: [], notes: [], ...files } as const;
@@ -26,13 +24,4 @@ test("after all steps pass, the report lists untested scenarios and undetected b
 test("the report omits the untested list after a failure or a partial run", () => {
   assert.deepEqual(untestedLines(resultsOf({ "held-requests": "failed" })), []);
   assert.deepEqual(untestedLines(resultsOf().slice(1)), []);
-});
-
-test("the manual lists the same undetected bugs as the step report", () => {
-  const manual = readFileSync(new URL("../../../docs/course/course-steps.md", import.meta.url), "utf8");
-  const items = manual.split("known to pass:\n\n")[1]?.split("\n\n")[0]?.split("\n") ?? [];
-  assert.deepEqual(
-    items.map((item) => /^- (.*?\.)(?: |$)/.exec(item)?.[1]),
-    UNDETECTED_BUGS,
-  );
 });

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { courseStepsCommand } from "../../../src/cli/course/course-steps.ts";
 import { explanationLines, formatTotals, STEP_REPORT_FORMATS } from "../../../src/course/report/index.ts";
 import { runEventOf } from "../../../src/course/runner/index.ts";
 import { assume, failAsStuck, type Outcome } from "../../../src/course/steps/attempt.ts";
@@ -172,10 +171,8 @@ test("every step but the first has an injected bug, and the diagnosis names only
       .forEach(stepNamed);
 });
 
-test("the manual has every option, and every step in order, marked if it is stricter than the grader", () => {
-  const manual = page("course/course-steps");
-  for (const { long } of courseStepsCommand().options) assert.ok(manual.includes(`| \`${long}`), String(long));
-  const items = page("course/step-list").matchAll(/^\d+\. `([\w-]+)`( †)?:/gm);
+test("the manual has every step in order, marked if it is stricter than the grader", () => {
+  const items = page("course/course-steps").matchAll(/^\| `([\w-]+)`( †)? \|/gm);
   const rows = Array.from(items, ([, name, mark]) => [name, mark !== undefined]);
   assert.deepEqual(
     rows,

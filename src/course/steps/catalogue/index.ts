@@ -1,4 +1,13 @@
 // The list of steps. Each step depends on the rules of the earlier steps, and adds about one new rule.
+//
+// To add a step:
+// 1. Write it in this directory, and list it below. Its `run` method is a generator that uses `yield*` in place of
+//    `await`. `majoritySuffices` is a short example. ../cluster.ts injects faults, and ../staging/ sets up common
+//    situations. The client checks the result of every get. If the scenario might not occur, check for it with
+//    `assume`, so that the step reports "not staged" instead of passing without having tested its rule.
+// 2. Add a bug that the step must detect to test/course/planted/replica.ts, and list the bug in
+//    test/course/steps/virtual-steps.ts, which tests the step in simulated time.
+// 3. Add a row to the table in docs/course/course-steps.md.
 import type { Step } from "../step.ts";
 import { heldRequests, noLeader, readNewLeader, readOldLeader } from "./clients.ts";
 import {

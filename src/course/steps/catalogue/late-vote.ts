@@ -1,5 +1,8 @@
 // The step that tests delayed and duplicated votes (§5.2).
 //
+// The step cannot see whether a reply grants the vote, so it misses a bug if all delayed replies are rejections. With
+// pre-vote, it delays the replies to pre-votes, so the counting of real votes remains untested.
+//
 // A step cannot read terms, and a candidate may resend its vote request within a term, so a second round of requests
 // does not prove that the delayed votes are stale. The step therefore makes the candidate follow another leader first.
 // The candidate's next election then has a higher term than any vote that it was granted before.

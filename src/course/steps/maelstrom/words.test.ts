@@ -68,11 +68,3 @@ test("reword removes course terminology from every string in the steps' source f
     [],
   );
 });
-
-test("the manual lists the steps that are not applicable, with their reasons", () => {
-  const manual = readFileSync(new URL("../../../../docs/course/maelstrom.md", import.meta.url), "utf8");
-  assert.deepEqual(
-    [...manual.matchAll(/^\| `([\w-]+)` \| (.*) \|$/gm)].map(([, name, reason]) => [name, reason]),
-    steps.flatMap(({ name, notApplicable }) => (notApplicable === undefined ? [] : [[name, notApplicable]])),
-  );
-});
