@@ -96,8 +96,6 @@ for (const page of [
   "start",
   "reference/command-line",
   "use/shell-scripts",
-  "reference/scenarios",
-  "lab/shards",
   "lab/simulator",
 ]) {
   test(`the examples of ${page}.md are valid`, async () => {

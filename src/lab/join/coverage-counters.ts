@@ -156,19 +156,40 @@ const FAULTS = [
   "runs that end with every host a voter",
 ] as const;
 
-/** Counts the runs in which a rule does not apply. docs/internals/simulator.md defines these cases. */
+/**
+ * Situations from which a cluster is not expected to recover automatically. A "seed" is an initial member, a "wiped"
+ * host has lost its disk, and a "moved" member has restarted with a different peer URL.
+ */
 const EXCLUSIONS = [
+  // At least half of the voters, in the current or an uncommitted membership. Writes that only they stored are lost,
+  // and the cluster waits for an operator.
   "excluded: a majority of the voters wiped",
+  // An empty cluster with a new ID is bootstrapped.
   "excluded: every disk wiped",
+  // Until then the cluster has version 1, which doesn't record removed IDs, so no peer can tell the member that it was
+  // removed. It waits until its data directory is emptied.
   "excluded: a member removed before all seeds have connected",
+  // A second cluster with a new ID is bootstrapped, and the two stay separate.
   "excluded: all seeds wiped, the other members down or cut off",
+  // A member was started with --force-new-cluster, restored alone, or rolled back to an earlier epoch. The operator
+  // empties its data directory.
   "excluded: a directory of another cluster or epoch",
+  // Another member is corrupt or has moved, too. Both need new IDs, which requires a majority of healthy voters. The
+  // operator disarms the alarm.
   "excluded: a CORRUPT alarm without a sound majority",
+  // A clone has taken the host's place, or the host has moved and then lost its disk. The operator removes that member.
   "excluded: a name listed at another address",
+  // Only the leader that received a member's acknowledgements can detect its rollback. If the member acts before that,
+  // writes can be lost or two leaders elected, so the simulator erases the volume first. A rolled-back member that
+  // campaigns after a restart without waiting for all voters fails the run instead.
   "excluded: an older volume that no leader notices",
+  // No peer knows the new address. The operator restarts the peers with it in their list of seeds.
   "excluded: a moved member that is its own only seed",
+  // If no peer contacts it within 3 s of startup, the member exits. The operator empties its data directory.
   "excluded: a damaged member that is its own only seed",
+  // identity.json is lost, but the log or store remains, so the member doesn't start until the directory is emptied.
   "excluded: files without an identity",
+  // A member is corrupted again after three repairs. The operator deletes its `repairs` file.
   "excluded: more damage than the budget repairs",
 ] as const;
 

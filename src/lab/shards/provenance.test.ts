@@ -16,7 +16,7 @@ function buildOf(files: Readonly<Record<string, string>>): string | undefined {
 }
 
 for (const [kind, code, other] of [
-  ["an image or a package", "dist/programs/worker.mjs", "docs/lab/shards.md"],
+  ["an image or a package", "dist/programs/worker.mjs", "docs/lab/simulator.md"],
   ["a clone", "src/raft/log.ts", "src/raft/log.test.ts"],
 ] as const) {
   test(`the build digest of ${kind} depends only on its code, not on its directory`, () => {

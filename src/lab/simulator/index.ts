@@ -1,5 +1,5 @@
 // The deterministic simulator. It runs clusters of real replicas in virtual time, injects faults that a random seed
-// determines, and checks safety and liveness. Start reading at simulate-seed.ts, and see docs/internals/simulator.md.
+// determines, and checks safety and liveness. Start reading at simulate-seed.ts, and see docs/internals/testing.md.
 export {
   addCoverage,
   type Coverage,

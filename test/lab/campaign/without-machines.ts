@@ -1,5 +1,4 @@
 // Removes machine-dependent fields from reports and summaries, leaving the parts that merging must reproduce exactly.
-// docs/lab/shards.md lists the removed fields.
 import type { CampaignReport } from "../../../src/lab/campaign/index.ts";
 
 /** Returns JSON text, so that the order of fields is compared too. */

@@ -42,8 +42,12 @@ Examples:
   keelson merge shards --report merged.json
   keelson merge 1.json 2.json --report gradescope=results.json
 
+Subdirectories are not searched. Include the report of every shard, even one that had nothing to do.
+The shards may differ in --jobs, --out and --trace. In a merged report of keelson simulate, times
+are the sums over all shards, and rates are those of an average machine.
+
 Exit status: 0 no failures, 1 a seed or run failed, 2 invalid flags or reports
-Documentation: ${manualPage("lab/shards")}`;
+Documentation: ${manualPage("lab/simulator")}`;
 
 async function merge(names: readonly string[], flags: MergeFlags): Promise<void> {
   const files = names.flatMap(expandReportPath);

@@ -51,7 +51,7 @@ Examples:
   keelson replay --quiet test/replay/*.scenario          run regression tests
 
 Exit status: 0 every scenario had its expected outcome, 1 at least one did not, 2 invalid flags or files
-File format: ${manualPage("reference/scenarios")}`;
+File format: ${manualPage("lab/simulator")}`;
 
 function collectFiles(file: string, before: readonly string[] = []): readonly string[] {
   return [...before, existingFile(file)];

@@ -1,4 +1,5 @@
-// Scenario files: JSON with a decision on each line, and comments. docs/reference/scenarios.md describes the format.
+// Scenario files: JSON with a decision on each line, and comments. scenario-schema.ts defines the fields, and
+// ../faults/decisions.ts the decisions.
 
 import { messageOf, parseJsonInput, UsageError } from "../../../base/index.ts";
 import { raftConfig } from "../../../raft/index.ts";

@@ -187,7 +187,9 @@ const database = z.strictObject({
 
 const settings = z.strictObject({
   nodes: ids.optional(),
+  /** Default: all nodes. */
   voters: ids.optional(),
+  /** The duration of the phase in which faults are injected. */
   safetyMs: ms.optional(),
   raft: raft.optional(),
   clocks: z
@@ -222,12 +224,16 @@ const oracle = z.enum(["ghost", "linearizability", "state-hash", "liveness", "as
 export const scenarioSchema = z.strictObject({
   format: z.literal("keelson-scenario", { error: 'must be "keelson-scenario"' }),
   version: z.literal(1, { error: "must be 1, the version that this program reads" }),
+  /** The version of Keelson that wrote the file. */
   keelson: z.string().optional(),
+  /** Determines the election timeouts of the nodes. */
   seed: z.string(),
+  /** The nodes of `core` are named n1, n2 and so on, and those of `members` a1, a2 and so on. */
   system: z.enum(["core", "members"], { error: "must be core or members" }).default("core"),
   expect: z.union([z.literal("passes"), z.strictObject({ oracle, rule: z.string() })], {
     error: 'must be "passes" or an oracle and a rule',
   }),
+  /** Whether the run ends by checking that the cluster recovers. */
   liveness: z.boolean().default(true),
   settings: settings.default({}),
   decisions: z.array(decision).default([]),
