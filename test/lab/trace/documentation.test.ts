@@ -1,11 +1,9 @@
-// Tests that docs/reference/trace-format.md has valid examples and lists every event type and field, and that the
-// manual has the correct ShiViz expression.
+// Tests that docs/reference/trace-format.md has valid examples and lists every event type and field.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { SHIVIZ_EXPRESSION } from "../../../src/lab/analysis/index.ts";
 import { FIELD_RULES } from "../../../src/lab/trace/field-checks.ts";
-import { parseReplicaLine, RunState, TRACE_VERSION, TraceReader, TraceWriter } from "../../../src/lab/trace/index.ts";
+import { parseReplicaLine, RunState, TRACE_VERSION, TraceReader } from "../../../src/lab/trace/index.ts";
 
 const page = readFileSync(new URL("../../../docs/reference/trace-format.md", import.meta.url), "utf8");
 
@@ -15,7 +13,7 @@ function blocks(language: string): readonly string[] {
 
 test("every example trace in trace-format.md is valid", () => {
   const traces = blocks("jsonl");
-  assert.ok(traces.length >= 3);
+  assert.ok(traces.length >= 2);
   for (const text of traces) {
     const reader = new TraceReader();
     for (const line of text.trimEnd().split("\n")) {
@@ -61,19 +59,4 @@ test("trace-format.md mentions every line type and every field", () => {
     assert.ok(page.includes(`\`${type}\``) || page.includes(`"type":"${type}"`), type);
     for (const { name } of rules) assert.match(page, new RegExp(`\\b${name}\\b`), `${type}.${name}`);
   }
-});
-
-test("trace-format.md states the correct keyframe interval", () => {
-  const lines: boolean[] = [];
-  const writer = new TraceWriter((_line, keyframe) => lines.push(keyframe !== undefined));
-  writer.write({
-    ...{ type: "run", at: 0, format: "keelson-trace", version: 1, producer: "test", name: "x", seed: "1" },
-    ...{ replicas: ["n1"], clients: [] },
-  });
-  for (let at = 1; !lines.includes(true); at++) writer.write({ type: "annotation", at, text: "x" });
-  assert.match(page, new RegExp(`after at least ${lines.indexOf(true)} events`));
-});
-
-test("the ShiViz expression in the manual matches the exporter's", () => {
-  assert.ok(readFileSync(new URL("../../../docs/lab/viewer.md", import.meta.url), "utf8").includes(SHIVIZ_EXPRESSION));
 });

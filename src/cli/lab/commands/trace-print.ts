@@ -33,6 +33,8 @@ export function tracePrintCommand(): Command {
 
 const HELP = `
 Symbols: → sent, ← received, ✗ lost, ⏱ timer, ! error, ♥12 twelve heartbeats omitted before this line.
+#K36T is the start of a request's MID, t5 is term 5, and "refused" marks a negative reply.
+Long keys are abbreviated, but --key needs the full key, which you can find in the trace file.
 Each line starts with an event number that you can pass to --around. On a terminal, leaders are green, candidates and
 paused replicas are yellow, and stopped replicas are dimmed. Set NO_COLOR to disable colors.`;
 
