@@ -12,6 +12,9 @@
 // 4. All unobserved values share one state. A crashed transaction or enqueue is omitted if its values were never
 //    observed (models/).
 //
+// The search stores every configuration (a set of applied operations, and the resulting state) that it visits. It needs
+// about 100 bytes per operation, and 40 to 100 bytes per configuration.
+//
 // test/lab/checker/ compares every model with a brute-force checker on small random histories.
 
 import { type Operation, timelineOf } from "../history.ts";
