@@ -23,7 +23,7 @@ const RANGE_OPTIONS = { ...KEY_SELECTION, ...CANCELLABLE };
 
 /**
  * Manages users, roles and permissions. Available as `client.auth`. While authentication is enabled, all methods except
- * `status`, `user` and `role` require the root role.
+ * `status`, `user` and `role` require the root role. Other users can look up only themselves and their own roles.
  */
 export class AuthCalls {
   readonly #connection: Connection;
@@ -55,7 +55,7 @@ export class AuthCalls {
   }
 
   /**
-   * Replaces the key that tokens are signed with. All tokens become invalid; clients with a password sign in again.
+   * Replaces the key that tokens are signed with, which invalidates all tokens. Clients with a password sign in again.
    * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if
    * authentication is off, or "unimplemented" on etcd.
    * @throws IndeterminateError if it is unknown whether the write was applied.
@@ -76,7 +76,7 @@ export class AuthCalls {
   }
 
   /**
-   * Adds a user. Pass the password either as a string or as the `password` option. A user without a password can
+   * Adds a user, whose password you pass as a string or as the `password` option. A user without a password can
    * authenticate only with a client certificate.
    * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
    * user exists.

@@ -35,14 +35,16 @@ export class ClusterCalls {
 
   /**
    * Adds a member, and resolves with the new member and the full member list. Start the member's process afterwards.
-   * With `isLearner: true`, the member does not vote until it is promoted.
    * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if a peer
    * URL is taken, or too few members are started.
    * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async add(
     peerUrls: string | readonly string[],
-    options: { readonly isLearner?: boolean | undefined } & Cancellable = {},
+    options: {
+      /** Add the member as a learner, which does not vote until it is promoted. */
+      readonly isLearner?: boolean | undefined;
+    } & Cancellable = {},
   ): Promise<{ readonly member: ClusterMember; readonly members: readonly ClusterMember[] }> {
     checkLeniently("cluster.add", options, { isLearner: is.flag, signal: is.signal });
     const { isLearner, signal } = options;

@@ -19,7 +19,7 @@ import { isLeaseMissing, requestLease, revokeLease } from "./lease.ts";
 export interface ClientPutOptions extends PutOperationOptions, Cancellable {
   /**
    * Deletes the key after this many seconds, unless it is written again. Fractions are rounded up. The option is
-   * ignored if `lease` or `ignoreLease` is set.
+   * ignored with a warning if it is 0, or if `lease` or `ignoreLease` is set. With Infinity, the key never expires.
    */
   readonly ttlSeconds?: number | undefined;
 }

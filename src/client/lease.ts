@@ -183,7 +183,10 @@ export interface GrantOptions extends Pick<CallOptions, "signal" | "timeoutMs" |
 }
 
 export interface LeaseOptions extends Cancellable {
-  /** The id of the new lease. Default: a random one. */
+  /**
+   * The id of the new lease. Default: a random one. Don't use a fixed id as a lock: if a response is lost and the retry
+   * finds the id in use, the call succeeds, even if another client created the lease.
+   */
   readonly id?: Identified | undefined;
 }
 
@@ -317,7 +320,9 @@ export class KeptLease implements AsyncDisposable {
 
   /**
    * A signal that is aborted with an RpcError when the lease is lost, after which other clients may hold its locks. It
-   * is also aborted when the client is closed, because renewals stop. Calling `revoke` does not abort it.
+   * is also aborted when the client is closed, because renewals stop. A revocation by another client is detected within
+   * a third of the TTL. Calling `revoke` does not abort the signal, but the lease can still be lost while `revoke`
+   * waits for earlier writes.
    */
   get lost(): AbortSignal {
     return this.#expiry.signal;

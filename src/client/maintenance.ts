@@ -26,8 +26,8 @@ export interface EndpointStatus {
 }
 
 /**
- * Maintenance operations, available as `client.maintenance`. Each applies to the member that the client is connected
- * to. To target a specific member, create a client with only that endpoint.
+ * Maintenance operations on the member that the client is connected to, available as `client.maintenance`. To target a
+ * specific member, create a client with only that endpoint.
  */
 export class MaintenanceCalls {
   readonly #connection: Connection;
@@ -105,7 +105,8 @@ export class MaintenanceCalls {
   }
 
   /**
-   * Yields a backup of the member's store in chunks.
+   * Yields a backup of the member's store, in chunks of the form `{ blob }`. A backup cannot fail over, so it waits at
+   * least 6 seconds longer than other calls for an unresponsive member.
    * @throws RpcError if the member rejects the request, or the transfer is interrupted.
    */
   snapshot(options: Cancellable = {}): AsyncGenerator<SnapshotResponse, void, undefined> {

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import ts from "typescript";
+import { docstringOf } from "../../scripts/client-reference.ts";
 import { ROOT } from "../support/repository.ts";
 
 export interface Docstring {
@@ -54,12 +55,4 @@ function methodsOf(owner: ts.Node): readonly ts.Node[] {
 
 function nameOf(node: ts.Node): string | undefined {
   return ts.getNameOfDeclaration(node as ts.Declaration)?.getText();
-}
-
-function docstringOf(node: ts.Node): string {
-  const comment = ts.getJSDocCommentsAndTags(node).find(ts.isJSDoc)?.getText() ?? "";
-  return comment
-    .slice(3, -2)
-    .replaceAll(/^ *\* ?/gm, "")
-    .trim();
 }

@@ -38,7 +38,8 @@ export interface Counter {
   readonly value: number;
   /**
    * When the key expires according to this machine's clock, or undefined if it has no lease. For a rate limiter, this
-   * is the end of the current window.
+   * is the end of the current window. On etcd, or for a lease that you attached yourself, the time takes an additional
+   * request, and is rounded up to whole seconds.
    */
   readonly expiresAt: Date | undefined;
 }

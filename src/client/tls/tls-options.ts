@@ -19,12 +19,20 @@ import {
 
 /**
  * Certificates or a private key in PEM format, given as content or as a file path. Files are read again whenever the
- * client reconnects, so you can renew certificates without a restart.
+ * client reconnects, so you can renew certificates without a restart. The encoding is UTF-8 or UTF-16, and a private
+ * key must not be encrypted.
  */
 export type PemSource = string | Uint8Array | { readonly file: string };
 
+/**
+ * The `tls` option of `new Client`. Connections use TLS 1.2 or newer. As in etcdctl, a certificate's common name (CN)
+ * does not count as a host name.
+ */
 export interface TlsOptions {
-  /** The CAs that may have signed the members' certificates. Default: the public ones that Node.js trusts. */
+  /**
+   * The CAs that may have signed the members' certificates. An intermediate CA doesn't need its root. Default: the
+   * public ones that Node.js trusts.
+   */
   readonly ca?: PemSource | undefined;
   /** The client certificate, for members that require one. You must also set `key`. */
   readonly cert?: PemSource | undefined;

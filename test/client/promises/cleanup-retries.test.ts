@@ -1,4 +1,4 @@
-// The section "Releases during an outage" of docs/reference/client-coordination.md.
+// Failed releases are retried in the background, as the doc comment of `Lock.release` promises.
 import assert from "node:assert/strict";
 import { RpcError } from "../../../src/client/index.ts";
 import { type Program, type Stage, testOnStage } from "./stage.ts";

@@ -1,4 +1,4 @@
-// A release follows the earlier writes of its client, and later writes follow the release.
+// The section "Releases" of docs/reference/client-api.md.
 import assert from "node:assert/strict";
 import { Prng } from "../../../src/base/index.ts";
 import { type Client, op } from "../../../src/client/index.ts";
