@@ -39,6 +39,9 @@ const lockLeases = new LockLeases();
  * Without the `cluster` option, the member is ready when this resolves. With `cluster`, it is only listening for its
  * peers, which may start later; use `ready` to wait for a leader. Rejects with a one-line error message if the options
  * are invalid or the member can't start.
+ *
+ * Without `shared`, the call waits up to 2 seconds for another process to free the directory. If the disk is full, a
+ * single member still opens for reads and backups.
  */
 export async function open(options: OpenOptions<string | URL> = {}): Promise<Embedded> {
   requireNode(process.versions.node);
@@ -140,6 +143,7 @@ export class Embedded extends Client {
   /**
    * Closes the client, and resolves when the member has transferred its leadership and exited. A shared member keeps
    * running if other applications are attached to it. Never rejects; failures are reported through `failed`.
+   * A member that has not exited after 10 seconds is killed.
    */
   stop(): Promise<void> {
     super.close();

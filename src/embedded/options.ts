@@ -12,13 +12,20 @@ import { newTemporaryPath } from "./run/index.ts";
 
 /** The options of `open`. Each path may be given as a string or as a `file:` URL. */
 export interface OpenOptions<Path = string> {
-  /** The data directory. Default: a temporary one, which is removed when the member stops. */
+  /**
+   * The data directory. The member keeps its sockets in the subdirectory `run`, or in `run.keelson` if you already use
+   * that name. Default: a temporary directory, which is removed when the member stops.
+   */
   readonly dir?: Path | undefined;
-  /** Attaches to the member that runs in `dir`, or starts one that other programs can attach to. Default: false. */
+  /**
+   * Attaches to the member that runs in `dir`, or starts one that other programs can attach to. The member keeps the
+   * options of the program that started it. If `flags`, `heapMb` or `restoreFrom` differ, this program attaches with a
+   * warning, and doesn't upgrade the member. Default: false.
+   */
   readonly shared?: boolean | undefined;
   /**
    * Releases this process's locks and election leaderships as soon as it exits, instead of after their TTL. Default:
-   * the value of `shared`.
+   * the value of `shared`. It doesn't apply to leases from `db.lease`, or when the process calls `stop` and continues.
    */
   readonly releaseOnExit?: boolean | undefined;
   /** A backup file from which to initialize an empty `dir`. If `dir` has data, the backup is ignored with a warning. */
@@ -31,9 +38,15 @@ export interface OpenOptions<Path = string> {
    * A shared secret of at least 32 characters, with which members authenticate each other. It doesn't encrypt traffic.
    */
   readonly secret?: string | undefined;
-  /** Enables TLS between the members. Each member needs a certificate for its address, signed by `ca`. */
+  /**
+   * Enables TLS between the members. Each member needs a certificate for its address, signed by `ca`. The member never
+   * writes `tls` or `secret` to disk.
+   */
   readonly tls?: { readonly ca: PemSource; readonly cert: PemSource; readonly key: PemSource } | undefined;
-  /** Flags of `keelson serve`, without their dashes. */
+  /**
+   * Flags of `keelson serve`, without their dashes. By default, the member logs only warnings and errors, retains one
+   * hour of history, and compacts under pressure. Setting "auto-compaction-retention" disables the last of these.
+   */
   readonly flags?: Readonly<Record<string, string>> | undefined;
   /** The heap limit of the member process in MiB. Default: Node's default limit. */
   readonly heapMb?: number | undefined;
