@@ -26,6 +26,9 @@ const SEEDS = 20;
  *
  * A seed fails if `body` or an app rejects, a timer throws, a rejection is unhandled, or `limitMs` passes. `body` runs
  * several times for some seeds, so it must create all of its state itself.
+ *
+ * A seed also fails if `body` returns before its apps or `sim.chaos` have started, which usually means that an `await`
+ * is missing. The result lists the call sites that ran without a fault; it says nothing about code that never ran.
  */
 export async function simulate(
   options: SimulationOptions,
