@@ -1,5 +1,5 @@
 // The exit status and cleanup of commands that wait or stream, after a signal, a closed pipe or a lost cluster.
-// docs/use/shell-scripts.md lists the same results, and those of etcdctl.
+// docs/use/shell-scripts.md and the help texts describe these results.
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import path from "node:path";

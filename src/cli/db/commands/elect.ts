@@ -11,7 +11,11 @@ const TTL_SECONDS = 60;
 const HELP = `
 Examples:
   keelson elect primary host-1     waits to be elected, then leads until Ctrl-C
-  keelson elect -l primary         prints the current leader and every change`;
+  keelson elect -l primary         prints the current leader and every change
+
+The leadership has a TTL of ${TTL_SECONDS} seconds. On SIGINT or SIGTERM, the leader resigns and
+exits with status 0, and a waiting candidate exits with 1. Both exit with 1 if an
+outage outlasts the TTL. With --listen, the command keeps reconnecting.`;
 
 export function electCommand(): Command {
   return new DatabaseCommand("elect")

@@ -16,7 +16,9 @@ Examples:
 Changes before the last compaction are not shown, even if they wrote a key's
 current value. To read the values from just before a change, pass the previous
 revision to get --rev or export --rev. For a deletion at revision 5310:
-  keelson export users/ --rev 5309`;
+  keelson export users/ --rev 5309
+
+If the connection is lost during the download, the command keeps reconnecting.`;
 
 export function historyCommand(): Command {
   return new DatabaseCommand("history")

@@ -24,6 +24,10 @@ when the lease is revoked or expires. Renewing a lease resets its TTL.
   keelson put session/42 here --lease 694d8f2ba0d5ce10
   keelson lease keep-alive 694d8f2ba0d5ce10`;
 
+const KEEP_ALIVE_HELP = `
+On SIGINT or SIGTERM, the command exits with status 0 and lets the lease expire. It
+exits with 1 if an outage outlasts the TTL.`;
+
 export function leaseCommand(): Command {
   return new Command("lease")
     .description("Grants, renews, lists and revokes leases.")
@@ -91,6 +95,7 @@ function keepAliveCommand(): Command {
     .description("Renews a lease each time a third of its TTL has passed, until you press Ctrl-C or the lease expires.")
     .argument("<id>", ID, leaseId)
     .option("--once", "renew once, then exit", false)
+    .addHelpText("after", KEEP_ALIVE_HELP)
     .sessionAction(async ({ connection, print }, id: bigint, flags: DatabaseFlags & { readonly once: boolean }) => {
       const askedMs = performance.now();
       const first = await renewLease(connection, id, { timeoutMs: flags.commandTimeout });

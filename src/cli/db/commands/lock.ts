@@ -53,6 +53,15 @@ descendant when its parent has exited or --grace-period has passed. The lock is
 released when they have all exited. If the lock is lost, there is no grace period.
 If keelson crashes or cannot reach the cluster, the lock expires after --ttl seconds.
 
+Cleanup commands that start after the signal, as in a shell's trap, may outlast the
+grace period unless the lock is lost. A shell runs a trap only after its foreground
+command has exited, so use --grace-period 0 for a script that waits for a server.
+keelson never sends SIGKILL. A second signal makes it print the IDs of the remaining
+processes. The program shares keelson's terminal, so Ctrl-C reaches it directly.
+
+--timeout limits only the wait for another holder, so a short timeout still acquires
+a free lock. Without a program, a signal releases the lock, and the exit status is 0.
+
 Exit status: the program's exit status; 75 the lock is busy (--no-wait, --timeout);
 1 the program did not run for another reason, or the lock was lost
 Documentation: ${manualPage("use/shell-scripts")}`;

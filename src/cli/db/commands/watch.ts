@@ -38,7 +38,9 @@ ETCD_WATCH_REVISION, ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY and ETCD_WATCH_VALUE
 describe the event. The key and value are quoted.
 
 If the connection is lost, the watch resumes without missing or repeating events,
-and prints a notice to standard error. Press Ctrl-C to stop watching.`;
+and prints a notice to standard error. Press Ctrl-C to stop watching. The command
+then sends SIGTERM to a running program, but not to its descendants, and exits with
+status 0.`;
 
 export function watchCommand(): Command {
   return new DatabaseCommand("watch")
