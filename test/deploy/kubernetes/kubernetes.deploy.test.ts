@@ -1,4 +1,4 @@
-// Tests deploy/chart and the simulator Jobs on Kubernetes. docs/operate/kubernetes.md lists the limits of the fake
+// Tests deploy/chart and the simulator Jobs on Kubernetes. docs/internals/testing.md lists the limits of the fake
 // kubelet.
 //
 // The scenarios cover:

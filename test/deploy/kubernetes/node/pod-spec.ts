@@ -13,7 +13,7 @@ export interface Pod extends ApiObject {
 
 /** A field that the scheduler or the API server handles, and that the kubelet can ignore. */
 const elsewhere = z.unknown().optional();
-/** A field that is accepted but has no effect. docs/operate/kubernetes.md lists what is therefore untested. */
+/** A field that is accepted but has no effect. docs/internals/testing.md lists what is therefore untested. */
 const notEnforced = z.unknown().optional();
 
 const keyRef = z.strictObject({ name: z.string(), key: z.string(), optional: z.boolean().default(false) });
