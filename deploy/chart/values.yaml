@@ -111,7 +111,6 @@ backup:
   copyTo: ""
   # For recovery from quorum loss: saves the data of the pod with this ordinal as survivor-NUMBER.db. Requires `replicas: 0`.
   # survivor: 0
-
 # Restores a backup when the release is installed. Requires `helm install`; `helm template` is not supported.
 restore:
   # A running etcd or Keelson, as http://HOST:PORT or https://HOST:PORT. Or a file: s3://BUCKET/FILE, https://HOST/FILE, or an rclone path.

@@ -92,12 +92,7 @@ for (const { name } of COMMAND_GROUPS.flatMap(({ entries }) => entries)) {
   });
 }
 
-for (const page of [
-  "start",
-  "reference/command-line",
-  "use/shell-scripts",
-  "lab/simulator",
-]) {
+for (const page of ["start", "reference/command-line", "use/shell-scripts", "lab/simulator"]) {
   test(`the examples of ${page}.md are valid`, async () => {
     const examples = examplesIn(readFileSync(path.join(PACKAGE_ROOT, "docs", `${page}.md`), "utf8"));
     assert.ok(examples.length > 0);
