@@ -1,5 +1,6 @@
 // The rate of increments of one key, compared with 0.4.0, whose client sends increments without a queue. Each side uses
 // its own client and embedded member. The sides alternate, so that a change in the machine's load affects both.
+// The target is at least 80% of that release's rate.
 // Usage: node bench/counters.ts [--callers 100] [--seconds 3]
 import path from "node:path";
 import { parseArgs } from "node:util";

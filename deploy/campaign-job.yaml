@@ -1,4 +1,4 @@
-# Runs a batch of `keelson simulate` seeds in four shards, as an Indexed Job. Needs Kubernetes 1.29. See docs/lab/shards.md.
+# Runs a batch of `keelson simulate` seeds in four shards, as an Indexed Job. Needs Kubernetes 1.29. See docs/lab/simulator.md.
 #
 # 1. Set the image here and in campaign-merge-job.yaml (see docs/operate/install.md), and set the seed range.
 #    To change the number of shards, change `completions`, `parallelism` and the N of --shard.

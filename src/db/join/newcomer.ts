@@ -111,6 +111,7 @@ export class Newcomer {
     const { name, token, formerClusterId, seeds } = this.self;
     // An announcement that names no recipient counts as addressed to this member.
     const { to = name, tokens, leftUrls = [] } = announcement;
+    // A cluster whose voters have all moved may be a clone, whose original still runs at the old URLs.
     const isConfiguredForOriginal = seeds.some((seed) => sharesUrl(seed, { peerUrls: leftUrls }));
     if (isConfiguredForOriginal) return;
     const hasOtherToken = token !== undefined && tokens !== undefined && !tokens.includes(token);
