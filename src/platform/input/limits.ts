@@ -1,4 +1,4 @@
-// The limits on the size of input, after gzip is unpacked. docs/reference/command-line.md lists them.
+// The limits on the size of input, after gzip is unpacked.
 import { InputError } from "./input-error.ts";
 
 /** For histories, scenarios, reports, logs and values. A larger text exceeds Node's maximum string length. */
