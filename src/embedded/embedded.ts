@@ -41,7 +41,7 @@ const lockLeases = new LockLeases();
  * are invalid or the member can't start.
  *
  * Without `shared`, the call waits up to 2 seconds for another process to free the directory. If the disk is full, a
- * single member still opens for reads and backups.
+ * single member still opens for reads and backups. On Node.js, the member keeps a compile cache in your home directory.
  */
 export async function open(options: OpenOptions<string | URL> = {}): Promise<Embedded> {
   requireNode(process.versions.node);

@@ -14,7 +14,8 @@ import { newTemporaryPath } from "./run/index.ts";
 export interface OpenOptions<Path = string> {
   /**
    * The data directory. The member keeps its sockets in the subdirectory `run`, or in `run.keelson` if you already use
-   * that name. Default: a temporary directory, which is removed when the member stops.
+   * that name. If that path is unsuitable for sockets, they go to the system's temporary directory. Default: a
+   * temporary directory, which is removed when the member stops.
    */
   readonly dir?: Path | undefined;
   /**

@@ -1,5 +1,6 @@
 // Periodically checks that a member's directories and sockets still exist. Writes to an open file succeed even after it
 // has been deleted, so without this check the member would acknowledge writes that are lost at the next restart.
+// Writes that are acknowledged between a deletion and the next check are lost with the other data.
 //
 // The checks are synchronous, and share one timer: most of an idle member's CPU time is the cost of waking up, and each
 // call to the thread pool adds two wake-ups.

@@ -7,6 +7,7 @@
 // cannot commit), and watches how they are replicated later. If they fit into one request, the step starts over with
 // more entries, before it has killed any replica. It never creates more than fit into one datagram, so a replica
 // without a batch limit gets a note instead of failing to send an oversized message.
+// An overloaded machine can also cause that note.
 import { listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { assume, type Script } from "../attempt.ts";

@@ -7,7 +7,10 @@ export interface SimulationOptions {
   readonly seeds?: number | undefined;
   /** Default: 1. */
   readonly firstSeed?: number | undefined;
-  /** The maximum virtual time of the test body, after which the seed fails. Default: one hour. */
+  /**
+   * The maximum virtual time of the test body, after which the seed fails. An outage that prolongs `chaos` does not
+   * count. Default: one hour.
+   */
   readonly limitMs?: number | undefined;
   /** Called after each seed that passes. */
   readonly onSeed?: ((passed: PassedSeed) => void) | undefined;
@@ -40,7 +43,10 @@ export interface Simulation {
    * fake fails the seed. A method `fetch(request)` handles the global `fetch` for the host `name`.
    */
   service<Fake extends object>(name: string, fake: Fake, options?: ServiceOptions): Remote<Fake>;
-  /** Creates a client that belongs to the calling process. Faults never target the test body itself. */
+  /**
+   * Creates a client that belongs to the calling process. Faults never target the test body itself, but an outage of
+   * the cluster still affects its calls.
+   */
   client(): Client;
   sleep(ms: number): Promise<void>;
   /**

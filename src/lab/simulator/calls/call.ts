@@ -52,7 +52,7 @@ export type Plain<Value> = Value extends Uint8Array | bigint
       ? { readonly [Name in keyof Value]: Plain<Required<Value>[Name]> }
       : Value;
 
-/** A call as it is stored in a scenario. */
+/** A call as it is stored in a scenario. The playground cannot run it, because it lacks the reference model. */
 export interface CallRequest {
   readonly kind: "call";
   readonly call: Plain<MemberCall>;

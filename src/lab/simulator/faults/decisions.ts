@@ -129,7 +129,10 @@ export function isBoundary(why: string): why is Boundary {
   return boundaries.some((boundary) => boundary === why);
 }
 
-/** The operations that take virtual time. `core` uses "sync" and "apply", and `members` uses all but "apply". */
+/**
+ * The operations that take virtual time: syncing the log, applying committed entries, background disk work, and making
+ * the store's changes durable. `core` uses "sync" and "apply", and `members` uses all but "apply".
+ */
 export type TimedStep = "sync" | "apply" | "background" | "flush";
 
 /** A fault of the n-th event of its kind, counted from 1 over the whole run. */
