@@ -143,12 +143,12 @@ async function grantAndWrite<Result extends PutResult | TxnResult>(
   leases: readonly KeyLease[],
   { send, options }: Write<Result>,
 ): Promise<Result> {
-  const { signal } = options;
+  const { signal, skipsQueue, queueSignal } = options;
   const possiblyGranted = new Set(leases.map(({ id }) => id));
   const revokeAll = () =>
     Promise.allSettled([...possiblyGranted].map((id) => revokeLease(connection, id, { skipsQueue: true })));
   const grant = ({ id, ttlSeconds }: KeyLease) =>
-    requestLease(connection, { id, ttlSeconds, ...options }).catch((error: unknown) => {
+    requestLease(connection, { id, ttlSeconds, signal, skipsQueue, queueSignal }).catch((error: unknown) => {
       // These revocations skip the client's queue, so cancelling a burst must not cause one for every queued grant.
       if (error instanceof UnsentError) possiblyGranted.delete(id);
       throwAsNotWritten(error);
