@@ -108,6 +108,7 @@ class ClientApi {
         ...this.#tokens,
       }),
       accessed: parts.accessed,
+      logAdminCall: (fields, message) => log.info(fields, message),
       certificateUser: (socket) => clientIdentity && certificateUser(socket, clientIdentity),
       serveHttp: (request, response) => serveEndpoint(this.#endpoints(uiHandler), request, response),
       admitHttp,

@@ -109,7 +109,7 @@ export async function startServer(config: ServerConfig, options: StartOptions): 
       resources,
     });
     const onAssembled = (replica: ReplicaView): void => {
-      logStart(log, { ...bootstrapped, config, files, replica });
+      logStart(log, { ...bootstrapped, config, files, replica, version: options.version });
       if (bootstrapped.start === "restart" && bootstrapped.identity.isRelocating !== true)
         events.recovered?.(recordedCluster(bootstrapped.identity, replica.members()));
     };
@@ -246,9 +246,11 @@ interface StartSummary extends Pick<OpenedMember, "identity" | "start"> {
   readonly config: ServerConfig;
   readonly files: DataFiles;
   readonly replica: ReplicaView;
+  /** The Keelson release. */
+  readonly version: string;
 }
 
-function logStart(log: Logger, { config, identity, start, files, replica }: StartSummary): void {
+function logStart(log: Logger, { config, identity, start, files, replica, version }: StartSummary): void {
   const { recovered } = files;
   const isRestart = start === "restart";
   const ids = { member: idText(identity.memberId), cluster: idText(identity.clusterId) };
@@ -256,7 +258,7 @@ function logStart(log: Logger, { config, identity, start, files, replica }: Star
     peers: config.listenPeerUrls.map(({ url }) => url),
     clients: config.listenClientUrls.map(({ url }) => url),
   };
-  log.info({ name: config.name, ...ids, ...urls }, isRestart ? "restarting member" : "starting member");
+  log.info({ name: config.name, ...ids, ...urls, version }, isRestart ? "restarting member" : "starting member");
   if (isRestart)
     log.info(
       { applied: replica.appliedIndex, revision: replica.watchable.store.revision },

@@ -45,7 +45,7 @@ export async function startReadOnlyServer(config: ServerConfig, options: StartOp
       { clock: systemClock, storage, api: { serve, close: (grace) => api.close(grace) } },
     );
     log.error(
-      { dataDir: config.dataDir, revision: running.member.watchable.store.revision },
+      { dataDir: config.dataDir, revision: running.member.watchable.store.revision, version: options.version },
       `the disk is full: this member only serves reads. It resumes when ${RESERVE_MIB} MiB are free`,
     );
     events.started(idText(identity.memberId), api.ports);

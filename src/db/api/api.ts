@@ -1,5 +1,6 @@
 // The API of a member: all services, independent of the transport.
 import { type AccessEvent, withAccessLog } from "./access/access-log.ts";
+import { AdminLog, type WriteLogLine } from "./access/admin-log.ts";
 import { withAuthorization } from "./access/authorization.ts";
 import { Admission } from "./admission.ts";
 import type { Member } from "./member.ts";
@@ -22,8 +23,16 @@ export interface Api {
   close(): void;
 }
 
-/** Creates the API of a member. `onAccess` receives an access log event for each call. */
-export function createApi(member: Member, context: ApiContext, onAccess?: (event: AccessEvent) => void): Api {
+/** Where calls are recorded. */
+export interface CallLogs {
+  /** The access log: receives an event for each call. */
+  readonly accessed?: ((event: AccessEvent) => void) | undefined;
+  /** The member's log: receives the lines for administrative calls and failed logins. */
+  readonly logAdminCall?: WriteLogLine | undefined;
+}
+
+/** Creates the API of a member. */
+export function createApi(member: Member, context: ApiContext, logs: CallLogs = {}): Api {
   const methods = [
     ...kvService(member, context),
     ...watchService(member, context),
@@ -35,23 +44,26 @@ export function createApi(member: Member, context: ApiContext, onAccess?: (event
     ...electionService(member, context.host),
     ...healthService(),
   ];
-  return guardMethods(methods, member, context, onAccess);
+  return guardMethods(methods, member, context, logs);
 }
 
-/** Puts the access log, admission control and authorization in front of the handlers. */
+/** Puts the logs, admission control and authorization in front of the handlers. */
 export function guardMethods(
   methods: readonly BoundMethod[],
   member: Member,
   context: ApiContext,
-  onAccess?: (event: AccessEvent) => void,
+  { accessed, logAdminCall }: CallLogs = {},
 ): Api {
   const admission = new Admission(member, context);
+  const { clock } = context.host;
+  const adminLog = logAdminCall && new AdminLog(member, clock, logAdminCall);
   // A call passes through these wrappers from the last to the first.
   const served = methods
     .map((method) => admission.guard(method, "authorized"))
     .map((method) => withAuthorization(method, { member, ...context }))
     .map((method) => admission.guard(method, "arrived"))
-    .map((method) => (onAccess === undefined ? method : withAccessLog(method, context.host.clock, onAccess)));
+    .map((method) => (accessed === undefined ? method : withAccessLog(method, clock, accessed)))
+    .map((method) => (adminLog === undefined ? method : adminLog.wrap(method)));
   return {
     methods: new Map(served.map((method) => [method.path, method])),
     close: () => admission.close(),

@@ -1,7 +1,6 @@
 // A member's gRPC server, on connections that were accepted elsewhere. It opens no port, and uses the host's clock for
 // all timers.
-import type { AccessEvent } from "./access/access-log.ts";
-import { type Api, createApi } from "./api.ts";
+import { type Api, type CallLogs, createApi } from "./api.ts";
 import { ClientMemory, type MemoryLimits, type MemoryReport } from "./client-memory.ts";
 import type { ClientSocket, ConnectionObserver } from "./client-socket.ts";
 import { withMessageCounts } from "./counted-streams.ts";
@@ -20,14 +19,12 @@ export interface ClientObserver extends ConnectionObserver {
   readonly closedUnfinished?: MemoryReport;
 }
 
-export interface GrpcServerOptions {
+export interface GrpcServerOptions extends CallLogs {
   readonly host: ApiHost;
   /** Omit this while the member is still starting. Calls then wait until `serve` or `refuse` is called. */
   readonly member?: Member;
   readonly limits?: Partial<ApiOptions>;
   readonly observer?: ClientObserver;
-  /** The access log: receives an event for each call. */
-  readonly accessed?: ((event: AccessEvent) => void) | undefined;
   /** Returns the user that the client's certificate names. */
   readonly certificateUser?: (socket: ClientSocket) => string | undefined;
   /** Applies to unread responses, and separately to unfinished requests. */
@@ -58,9 +55,9 @@ export class GrpcServer {
   private delaysHandshakes = false;
 
   constructor(options: GrpcServerOptions) {
-    const { host, member, observer, accessed, certificateUser, clientMemory, streamsMax } = options;
+    const { host, member, observer, accessed, logAdminCall, certificateUser, clientMemory, streamsMax } = options;
     const context = { ...apiOptions(options.limits), host };
-    this.createMemberApi = (started) => createApi(started, context, accessed);
+    this.createMemberApi = (started) => createApi(started, context, { accessed, logAdminCall });
     this.http2 = {
       host,
       methods: this.startup.methods,

@@ -35,10 +35,23 @@ export type AuthRequirement =
    */
   | "root of this member";
 
+/** Which calls of a method appear in the member's log (access/admin-log.ts). The access log is independent of this. */
+export type LogPolicy =
+  /** Ordinary reads and writes, and health checks. */
+  | "never"
+  /** Administrative changes, and backups. */
+  | "always"
+  /** Administrative calls that only read. */
+  | "denials"
+  /** Calls that raise or clear an alarm. Health checks use the same method to list the alarms. */
+  | "alarm changes"
+  | "failed logins";
+
 type Outages = readonly Outage["cause"][];
 
 interface MethodPolicy {
   readonly auth: AuthRequirement;
+  readonly log: LogPolicy;
   /**
    * How clients retry the method, which determines the errors that a member may reject it with (rejection.ts):
    *
@@ -63,79 +76,102 @@ const RESTART_OUTAGES: Outages = ["no-leader-yet", "catching-up"];
 /** A member that isn't replicating stays outdated although it has a leader, so its data would be misleading. */
 export const LOCAL_DATA: Outages = [...RESTART_OUTAGES, "disk-hung", "disk-full"];
 const ALL_OUTAGES: Outages = [...LOCAL_DATA, "not-replicating"];
-const PROBE: MethodPolicy = { auth: "nothing", retry: "read", servedDuring: ALL_OUTAGES, onLearner: "always" };
+const PROBE: MethodPolicy = {
+  auth: "nothing",
+  log: "never",
+  retry: "read",
+  servedDuring: ALL_OUTAGES,
+  onLearner: "always",
+};
 
 export const METHODS: readonly MethodProperties[] = [
   ...defineMethods(KV, {
-    range: { auth: "user", retry: "read", servedDuring: [], onLearner: "if serializable" },
-    rangeStream: { auth: "user", retry: "never", servedDuring: [] },
-    put: { auth: "user", retry: "write", servedDuring: [] },
-    deleteRange: { auth: "user", retry: "write", servedDuring: [] },
-    txn: { auth: "user", retry: "write", servedDuring: [] },
-    compact: { auth: "user", retry: "write", servedDuring: [] },
+    range: { auth: "user", log: "never", retry: "read", servedDuring: [], onLearner: "if serializable" },
+    rangeStream: { auth: "user", log: "never", retry: "never", servedDuring: [] },
+    put: { auth: "user", log: "never", retry: "write", servedDuring: [] },
+    deleteRange: { auth: "user", log: "never", retry: "write", servedDuring: [] },
+    txn: { auth: "user", log: "never", retry: "write", servedDuring: [] },
+    compact: { auth: "user", log: "always", retry: "write", servedDuring: [] },
   }),
   // Each watcher is checked when it is created, and a rejection is sent as a response on the stream.
-  ...defineMethods(Watch, { watch: { auth: "nothing", retry: "watch", servedDuring: [] } }),
+  ...defineMethods(Watch, { watch: { auth: "nothing", log: "never", retry: "watch", servedDuring: [] } }),
   ...defineMethods(Lease, {
-    leaseGrant: { auth: "user", retry: "write", servedDuring: [] },
-    leaseRevoke: { auth: "user", retry: "write", servedDuring: [] },
-    leaseKeepAlive: { auth: "user", retry: "read", servedDuring: [...RESTART_OUTAGES, "disk-hung"] },
-    leaseTimeToLive: { auth: "user", retry: "write", servedDuring: [] },
-    leaseLeases: { auth: "user", retry: "write", servedDuring: [] },
+    leaseGrant: { auth: "user", log: "never", retry: "write", servedDuring: [] },
+    leaseRevoke: { auth: "user", log: "never", retry: "write", servedDuring: [] },
+    leaseKeepAlive: { auth: "user", log: "never", retry: "read", servedDuring: [...RESTART_OUTAGES, "disk-hung"] },
+    leaseTimeToLive: { auth: "user", log: "never", retry: "write", servedDuring: [] },
+    leaseLeases: { auth: "user", log: "never", retry: "write", servedDuring: [] },
   }),
   ...defineMethods(Cluster, {
-    memberAdd: { auth: "root", retry: "write", servedDuring: [] },
-    memberRemove: { auth: "root", retry: "write", servedDuring: [] },
-    memberUpdate: { auth: "root", retry: "write", servedDuring: [] },
-    memberList: { auth: "user or certificate", retry: "read", servedDuring: LOCAL_DATA },
-    memberPromote: { auth: "root", retry: "write", servedDuring: [] },
+    memberAdd: { auth: "root", log: "always", retry: "write", servedDuring: [] },
+    memberRemove: { auth: "root", log: "always", retry: "write", servedDuring: [] },
+    memberUpdate: { auth: "root", log: "always", retry: "write", servedDuring: [] },
+    memberList: { auth: "user or certificate", log: "never", retry: "read", servedDuring: LOCAL_DATA },
+    memberPromote: { auth: "root", log: "always", retry: "write", servedDuring: [] },
   }),
   ...defineMethods(Maintenance, {
     // For reading alarms; changing them needs root.
-    alarm: { auth: "user or certificate", retry: "write", servedDuring: [] },
-    status: { auth: "user or certificate", retry: "read", servedDuring: ALL_OUTAGES, onLearner: "always" },
-    defragment: { auth: "root of this member", retry: "write", servedDuring: [...RESTART_OUTAGES, "disk-full"] },
-    hash: { auth: "root of this member", retry: "write", servedDuring: ALL_OUTAGES },
-    hashKV: { auth: "root of this member", retry: "write", servedDuring: ALL_OUTAGES },
-    snapshot: { auth: "root of this member", retry: "read", servedDuring: LOCAL_DATA, onLearner: "always" },
-    moveLeader: { auth: "root", retry: "write", servedDuring: [...RESTART_OUTAGES, "disk-hung"] },
-    downgrade: { auth: "root", retry: "write", servedDuring: [] },
+    alarm: { auth: "user or certificate", log: "alarm changes", retry: "write", servedDuring: [] },
+    status: {
+      auth: "user or certificate",
+      log: "never",
+      retry: "read",
+      servedDuring: ALL_OUTAGES,
+      onLearner: "always",
+    },
+    defragment: {
+      auth: "root of this member",
+      log: "always",
+      retry: "write",
+      servedDuring: [...RESTART_OUTAGES, "disk-full"],
+    },
+    hash: { auth: "root of this member", log: "denials", retry: "write", servedDuring: ALL_OUTAGES },
+    hashKV: { auth: "root of this member", log: "denials", retry: "write", servedDuring: ALL_OUTAGES },
+    snapshot: {
+      auth: "root of this member",
+      log: "always",
+      retry: "read",
+      servedDuring: LOCAL_DATA,
+      onLearner: "always",
+    },
+    moveLeader: { auth: "root", log: "always", retry: "write", servedDuring: [...RESTART_OUTAGES, "disk-hung"] },
+    downgrade: { auth: "root", log: "always", retry: "write", servedDuring: [] },
   }),
   ...defineMethods(Auth, {
-    authEnable: { auth: "root", retry: "write", servedDuring: [] },
-    authDisable: { auth: "root", retry: "write", servedDuring: [] },
+    authEnable: { auth: "root", log: "always", retry: "write", servedDuring: [] },
+    authDisable: { auth: "root", log: "always", retry: "write", servedDuring: [] },
     // Lets a client find out whether it must sign in.
-    authStatus: { auth: "nothing", retry: "write", servedDuring: [] },
-    authenticate: { auth: "nothing", retry: "authentication", servedDuring: [] },
-    userAdd: { auth: "root", retry: "write", servedDuring: [] },
+    authStatus: { auth: "nothing", log: "never", retry: "write", servedDuring: [] },
+    authenticate: { auth: "nothing", log: "failed logins", retry: "authentication", servedDuring: [] },
+    userAdd: { auth: "root", log: "always", retry: "write", servedDuring: [] },
     // Users may read themselves and their own roles.
-    userGet: { auth: "user", retry: "write", servedDuring: [] },
-    userList: { auth: "root", retry: "write", servedDuring: [] },
-    userDelete: { auth: "root", retry: "write", servedDuring: [] },
-    userChangePassword: { auth: "root", retry: "write", servedDuring: [] },
-    userGrantRole: { auth: "root", retry: "write", servedDuring: [] },
-    userRevokeRole: { auth: "root", retry: "write", servedDuring: [] },
-    roleAdd: { auth: "root", retry: "write", servedDuring: [] },
-    roleGet: { auth: "user", retry: "write", servedDuring: [] },
-    roleList: { auth: "root", retry: "write", servedDuring: [] },
-    roleDelete: { auth: "root", retry: "write", servedDuring: [] },
-    roleGrantPermission: { auth: "root", retry: "write", servedDuring: [] },
-    roleRevokePermission: { auth: "root", retry: "write", servedDuring: [] },
+    userGet: { auth: "user", log: "denials", retry: "write", servedDuring: [] },
+    userList: { auth: "root", log: "denials", retry: "write", servedDuring: [] },
+    userDelete: { auth: "root", log: "always", retry: "write", servedDuring: [] },
+    userChangePassword: { auth: "root", log: "always", retry: "write", servedDuring: [] },
+    userGrantRole: { auth: "root", log: "always", retry: "write", servedDuring: [] },
+    userRevokeRole: { auth: "root", log: "always", retry: "write", servedDuring: [] },
+    roleAdd: { auth: "root", log: "always", retry: "write", servedDuring: [] },
+    roleGet: { auth: "user", log: "denials", retry: "write", servedDuring: [] },
+    roleList: { auth: "root", log: "denials", retry: "write", servedDuring: [] },
+    roleDelete: { auth: "root", log: "always", retry: "write", servedDuring: [] },
+    roleGrantPermission: { auth: "root", log: "always", retry: "write", servedDuring: [] },
+    roleRevokePermission: { auth: "root", log: "always", retry: "write", servedDuring: [] },
   }),
   ...defineMethods(Lock, {
-    lock: { auth: "user", retry: "write", servedDuring: [] },
-    unlock: { auth: "user", retry: "write", servedDuring: [] },
+    lock: { auth: "user", log: "never", retry: "write", servedDuring: [] },
+    unlock: { auth: "user", log: "never", retry: "write", servedDuring: [] },
   }),
   ...defineMethods(Election, {
-    campaign: { auth: "user", retry: "write", servedDuring: [] },
-    proclaim: { auth: "user", retry: "write", servedDuring: [] },
-    leader: { auth: "user", retry: "write", servedDuring: [] },
-    observe: { auth: "user", retry: "read", servedDuring: [] },
-    resign: { auth: "user", retry: "write", servedDuring: [] },
+    campaign: { auth: "user", log: "never", retry: "write", servedDuring: [] },
+    proclaim: { auth: "user", log: "never", retry: "write", servedDuring: [] },
+    leader: { auth: "user", log: "never", retry: "write", servedDuring: [] },
+    observe: { auth: "user", log: "never", retry: "read", servedDuring: [] },
+    resign: { auth: "user", log: "never", retry: "write", servedDuring: [] },
   }),
   ...defineMethods(Health, { check: PROBE, watch: PROBE }),
-  ...defineMethods(Tokens, { rotateKey: { auth: "root", retry: "write", servedDuring: [] } }),
-  ...defineMethods(Counters, { increment: { auth: "user", retry: "write", servedDuring: [] } }),
+  ...defineMethods(Tokens, { rotateKey: { auth: "root", log: "always", retry: "write", servedDuring: [] } }),
+  ...defineMethods(Counters, { increment: { auth: "user", log: "never", retry: "write", servedDuring: [] } }),
 ];
 
 const BY_PATH = new Map(METHODS.map((method) => [method.path, method]));

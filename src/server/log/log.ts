@@ -133,8 +133,13 @@ function formattingStream(output: Output, format: ServerConfig["logFormat"]): De
 
 /** "12:00:00.000 INFO ready to serve client requests name=a". */
 function consoleText({ level, ts, msg, caller: _caller, event: _event, ...rest }: Fields): string {
-  const fields = Object.entries(rest).map(
-    ([name, value]) => `${name}=${typeof value === "string" ? value : JSON.stringify(value)}`,
-  );
+  const fields = Object.entries(rest).map(([name, value]) => `${name}=${consoleValue(name, value)}`);
   return [String(ts).slice(11, 23), String(level).toUpperCase().padEnd(5), msg, ...fields].join(" ");
+}
+
+function consoleValue(name: string, value: unknown): string {
+  if (typeof value !== "string") return JSON.stringify(value);
+  // Clients choose user names. Without quotes, the name "ann outcome=ok" would look like two fields.
+  const needsQuotes = name === "user" && !/^[\w.@-]+$/.test(value);
+  return needsQuotes ? JSON.stringify(value) : value;
 }

@@ -61,7 +61,7 @@ const WATCHER_REFUSALS: readonly (readonly [text: string, code: RpcCode])[] = [
 
 /** Wraps a method so that each call, except for lease renewals, is recorded in the access log. */
 export function withAccessLog(method: BoundMethod, clock: Clock, record: (event: AccessEvent) => void): BoundMethod {
-  const name = `${method.service.replace(/^.*\./, "")}/${method.name}`;
+  const name = callNameOf(method);
   const logCall: LogCall = (call, { request, startedAt, error }) => {
     const canWrite = request !== undefined && (name === "KV/Txn" ? hasWrite(request) : !READ_METHODS.has(name));
     const outcome = outcomeOf(error, { canWrite });
@@ -76,7 +76,17 @@ export function withAccessLog(method: BoundMethod, clock: Clock, record: (event:
       isWrite,
     });
   };
+  return observeCalls(method, clock, logCall);
+}
+
+/** Wraps a method so that `logCall` is called when a call ends, or when a watcher has been created or rejected. */
+export function observeCalls(method: BoundMethod, clock: Clock, logCall: LogCall): BoundMethod {
   return logRefusedCallers(logHandledCalls(method, clock, logCall), clock, logCall);
+}
+
+/** The method's name in the logs, such as "KV/Put". */
+export function callNameOf({ service, name }: BoundMethod): string {
+  return `${service.replace(/^.*\./, "")}/${name}`;
 }
 
 /** Returns the event for a GET request that reads keys through an HTTP route outside the etcd API. */
@@ -102,7 +112,14 @@ function roundToMicroseconds(ms: number): number {
   return Math.round(1000 * ms) / 1000;
 }
 
-type LogCall = (call: Call, event: { request?: object; startedAt: number; error?: unknown }) => void;
+export interface EndedCall {
+  /** Undefined if the call was rejected before its request was decoded. */
+  readonly request?: object;
+  readonly startedAt: number;
+  readonly error?: unknown;
+}
+
+type LogCall = (call: Call, ended: EndedCall) => void;
 
 /** Records calls that fail `checkCaller`, which never reach the handler. */
 function logRefusedCallers(method: BoundMethod, clock: Clock, logCall: LogCall): BoundMethod {
@@ -151,7 +168,7 @@ function logWatchers(
   logCall: LogCall,
 ): BoundMethod {
   const handle: typeof method.handle = async (requests, responses, call) => {
-    const unanswered: Parameters<LogCall>[1][] = [];
+    const unanswered: EndedCall[] = [];
     const trackRequests = async function* () {
       for await (const request of requests) {
         const { requestUnion } = request as {
@@ -192,11 +209,13 @@ function cancelReasonToError(reason = ""): RpcError | undefined {
   return new RpcError(code, reason);
 }
 
-function userNameOf(principal: Principal | undefined): string | undefined {
+/** Returns undefined for an anonymous caller or an invalid token. */
+export function userNameOf(principal: Principal | undefined): string | undefined {
   return principal === undefined || principal === "cluster" || principal.name === "" ? undefined : principal.name;
 }
 
-function outcomeOf(error: unknown, { canWrite }: { readonly canWrite: boolean }): AccessEvent["outcome"] {
+/** The outcome of a call that ended with `error`, which is undefined after a success. */
+export function outcomeOf(error: unknown, { canWrite }: { readonly canWrite: boolean }): AccessEvent["outcome"] {
   if (error === undefined) return "ok";
   if (!(error instanceof RpcError)) return "internal";
   if (canWrite && error instanceof LateError) return error.write === "applied" ? "ok" : "indeterminate";

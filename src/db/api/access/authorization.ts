@@ -47,6 +47,12 @@ export function isAuthRefusal(reason: string): reason is AuthRefusal {
   return Object.hasOwn(REFUSALS, reason);
 }
 
+/** Whether a call failed because its caller is not signed in, or lacks a permission. */
+export function isDenial(error: unknown): boolean {
+  const denials: readonly AuthRefusal[] = ["not-signed-in", "principal-stale", "permission-denied"];
+  return error instanceof RpcError && denials.some((refusal) => REFUSALS[refusal][1] === error.message);
+}
+
 export function watchRefusalText(refusal: AuthRefusal): string {
   const { code, message } = authError(refusal);
   const name = code.replace(/(?:^|-)(.)/g, (_, letter: string) => letter.toUpperCase());
