@@ -165,6 +165,16 @@ test("values with ~, quotes, whitespace or $VARIABLE are kept literally, with a 
   assert.deepEqual(load("--data-dir=/a/~b", "--name=~a").warnings, []);
 });
 
+test("a log destination such as off remains a file name, with a warning", () => {
+  for (const word of ["off", "None", "false", "true", "disabled", "0"]) {
+    const { config, warnings } = loadFile(`access-log: ${word}`);
+    assert.equal(config.accessLog, word);
+    assert.match(warnings.join(), /^access-log in FILE is ".*": this is a file name; omit the setting/, word);
+  }
+  assert.match(load("--log-outputs=off").warnings.join(), /this is a file name/);
+  for (const path of ["./off", "office.log", "stdout", ""]) assert.deepEqual(load(`--access-log=${path}`).warnings, []);
+});
+
 test("a quota above 64 GiB gets a warning", () => {
   assert.deepEqual(load(`--quota-backend-bytes=${2 ** 36}`).warnings, []);
   assert.equal(load(`--quota-backend-bytes=${2 ** 37}`).config.quotaBytes, 2 ** 37);

@@ -3,6 +3,9 @@ import { STORE_BYTES_MAX } from "../../db/adapters/index.ts";
 import { type FlagValues, isFlagName, isNumeric } from "./flags.ts";
 import { quoted, type Setting } from "./setting.ts";
 
+/** Words that look as if they turned a feature on or off. */
+const SWITCH_WORD = /^(on|off|yes|no|none|true|false|enabled?|disabled?|0|1)$/i;
+
 /** One warning for each suspicious setting. */
 export function suspiciousValues(settings: ReadonlyMap<string, Setting>, values: FlagValues): readonly string[] {
   return [...settings].flatMap(([name, { text, source }]) => {
@@ -16,6 +19,10 @@ function warningAboutText(name: string, text: string): string | undefined {
     return /^0\d+$/.test(text)
       ? "Keelson reads this as decimal, but etcd reads it as octal; remove the zero"
       : undefined;
+  if (name === "access-log" && SWITCH_WORD.test(text))
+    return "this is a file name; omit the setting to disable the access log, or write a path, stdout or stderr";
+  if (name === "log-outputs" && SWITCH_WORD.test(text))
+    return "this is a file name; write a path, stdout or stderr, and use --log-level to log less";
   const isPath = /-(dir|file)$|^(log-outputs|access-log)$/.test(name);
   if (!isPath && name !== "name" && name !== "initial-cluster-token") return undefined;
   const paths = isPath ? text.split(",").map((path) => path.trim()) : [];
