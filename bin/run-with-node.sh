@@ -46,7 +46,7 @@ recall_node() {
     return
   fi
   find_node
-  [ "$node" = node ] && [ -w "$cache" ] || return 0
+  [ "$node" = node ] && [ -w "$cache" ] && [ "$writes_cache" != no ] || return 0
   { NODE_OPTIONS= node -p process.execPath >"$note" && touch -r "$on_path" "$note"; } 2>/dev/null
 }
 

@@ -5,6 +5,7 @@ export { readBackupKeys } from "./backup/backup-keys.ts";
 export { type OfflineBackup, withOfflineBackup } from "./backup/offline-backup.ts";
 export { type RestoreResult, readOrigin, restoreSnapshot } from "./backup/restore.ts";
 export { holdsMember, readPosition } from "./backup/stopped-member.ts";
+export { checkConfig } from "./check-config.ts";
 export { ServerConfigError } from "./config/config-error.ts";
 export { flagsHelp } from "./config/help.ts";
 export { type LoadedConfig, loadConfig, type ServerConfig } from "./config/server-config.ts";

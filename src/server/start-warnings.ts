@@ -14,6 +14,11 @@ export function firstStartWarnings(config: ServerConfig): readonly string[] {
   return [...loopbackWarnings(config, config.initialAdvertisePeerUrls), ...missingJoinFlags(config)];
 }
 
+/** The warnings that `firstStartWarnings` and `restartWarnings` both return, whatever the data directory contains. */
+export function settingsWarnings(config: ServerConfig): readonly string[] {
+  return loopbackWarnings(config, []);
+}
+
 type Identity = Pick<MemberIdentity, "memberId" | "firstMembers" | "foundMembers">;
 
 /** The cluster that a member's data records. */

@@ -1,6 +1,7 @@
 // The listening sockets of a member, with a connection limit and clear errors for ports that can't be opened.
 
 import { createServer, type Server, type Socket } from "node:net";
+import { assert } from "../../base/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { FlagName } from "../config/flags.ts";
 import { isSecure } from "../config/values.ts";
@@ -16,10 +17,6 @@ const REASONS: Readonly<Record<string, string>> = {
 };
 
 const SOCKET_IN_USE = "the file exists, and is either not a socket or in use by another process";
-
-/** etcd's wording. */
-const noCertificate = (flag: FlagName): string =>
-  `client TLS key/cert (--cert-file, --key-file) must be provided for ${flag === "listen-metrics-urls" ? "metrics secure url" : "client url"}, or --auto-tls`;
 
 /** TCP keep-alive: a client that disappears is noticed a little later than this. */
 const KEEPALIVE_MS = 30_000;
@@ -84,8 +81,7 @@ export class Listeners {
         const secure = group.find(isSecure);
         const plain = group.every(isSecure) ? undefined : ready;
         const handleSocket = secure === undefined ? ready : tls?.acceptor({ secured: ready, protocols, plain });
-        if (handleSocket === undefined)
-          throw new ServerConfigError(`cannot listen on ${secure?.url} (--${flag}): ${noCertificate(flag)}`);
+        assert(handleSocket !== undefined, "a secure URL has a certificate (require-certificates.ts)");
         const server = await open(group[0], flag);
         servers.push(server.on("connection", (socket) => listeners.#onConnection(socket, handleSocket)));
       }

@@ -1,6 +1,7 @@
 // Connections between members, with TLS for https:// URLs.
 import net from "node:net";
-import { ListenError, type PeerSockets, rejectConnection, TCP_SOCKETS } from "../../db/adapters/index.ts";
+import { assert } from "../../base/index.ts";
+import { type PeerSockets, rejectConnection, TCP_SOCKETS } from "../../db/adapters/index.ts";
 import type { SecureSockets } from "./secure-sockets.ts";
 
 /**
@@ -35,10 +36,7 @@ export function peerSockets(tls: SecureSockets, { allowsInsecure, localAddress }
         dismiss: (socket, reason) => rejectConnection(socket, `${BAD_CERTIFICATE}: ${reason}`),
         plain: allowsInsecure ? ready : undefined,
       });
-      if (secure === undefined)
-        throw new ListenError(
-          `cannot listen on https://${address.host}:${address.port} for peers: there is no certificate; set --peer-cert-file and --peer-key-file, or --peer-auto-tls`,
-        );
+      assert(secure !== undefined, "a secure URL has a certificate (require-certificates.ts)");
       return await TCP_SOCKETS.listen(address, (socket) => {
         pending.add(socket);
         secure(socket);

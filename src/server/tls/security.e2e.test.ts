@@ -130,9 +130,8 @@ test("a certificate that is unsuitable for its configured use causes a warning",
 
 test("an https:// URL needs a certificate, and the files must be usable", async (t) => {
   const { log } = recordingLog();
-  const secure = { url: "https://127.0.0.1:0", host: "127.0.0.1", port: 0 };
   await assert.rejects(
-    Listeners.open([secure], "listen-client-urls"),
+    start(t, log, []),
     /key\/cert \(--cert-file, --key-file\) must be provided for client url, or --auto-tls/,
   );
   await assert.rejects(

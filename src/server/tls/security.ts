@@ -13,6 +13,7 @@ import { ExpiryWarnings } from "./expiry-warnings.ts";
 import { peerSockets } from "./peer-sockets.ts";
 import { RefusalLog } from "./refusal-log.ts";
 import { Reloadable, type ReloadableOptions } from "./reloaded.ts";
+import { requireCertificates } from "./require-certificates.ts";
 import { parseSecretFile } from "./secret-file.ts";
 import { SecureSockets } from "./secure-sockets.ts";
 import { securityWarnings } from "./security-warnings.ts";
@@ -78,10 +79,22 @@ export class Security {
    * certificate is replaced.
    */
   static async open(config: ServerConfig, log: Logger, repaired?: () => void): Promise<Security> {
+    return await Security.#load(config, log, (side) => ensureSelfSigned(side, config, { log, repaired }));
+  }
+
+  /** Logs and throws like `open`, but skips self-signed certificates, which are stored in the data directory. */
+  static async check(config: ServerConfig, log: Logger): Promise<void> {
+    const security = await Security.#load(config, log, async (side) => side);
+    security.close();
+  }
+
+  static async #load(
+    config: ServerConfig,
+    log: Logger,
+    withCertificate: (side: TlsSettings) => Promise<TlsSettings>,
+  ): Promise<Security> {
     const { clients, peers, peerSecretFile, inMemory } = config.security;
     for (const weakness of securityWarnings(config)) log.warn(weakness);
-    const withCertificate = (side: TlsSettings): Promise<TlsSettings> =>
-      ensureSelfSigned(side, config, { log, repaired });
     const parts = {
       renew: () => Promise.all([clients, peers].map(withCertificate)),
       clients: await openSide(await withCertificate(clients), log),
@@ -93,6 +106,7 @@ export class Security {
         log,
       }),
     };
+    requireCertificates(config);
     return new Security(parts, config, log);
   }
 
