@@ -36,7 +36,7 @@ export { type EndpointStatus, MaintenanceCalls } from "./maintenance.ts";
 export type { Duty, Turn } from "./recipes/duty.ts";
 export { Leadership, observeLeader } from "./recipes/election.ts";
 export type { Counter, IncrementOptions } from "./recipes/increment.ts";
-export type { Live, LiveOptions } from "./recipes/live.ts";
+export { type Live, type LiveOptions, syncLive } from "./recipes/live.ts";
 export { Lock, type LockedAction, type LockHolder, type LockOptions } from "./recipes/lock.ts";
 export type { OnceOptions, OnceResult } from "./recipes/once.ts";
 export type { ClientTransaction, Transaction } from "./recipes/transaction.ts";

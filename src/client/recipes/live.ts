@@ -3,14 +3,21 @@
 // The invariant: whenever application code runs, the map matches the stored keys as of `revision`. New values are
 // therefore parsed into a staging area first, yielding to the event loop between chunks. They then become visible in
 // one synchronous step.
+//
+// `syncLive` learns the cluster's revision from a linearizable read, and waits until the map has reached it. If the last
+// writes were to other keys, no event says so, and a progress notification is needed. Where that is not available, or
+// the watch cannot be trusted, the map reads its keys again instead.
 import { isUtf8 } from "node:buffer";
 import { inspect } from "node:util";
+import { RpcError } from "../../protocol/etcd/index.ts";
 import { LinkedAbort, UNNEEDED } from "../abort.ts";
-import { checkOptions, checkValue, is } from "../arguments.ts";
-import { CompactedError, isOutage } from "../errors.ts";
-import { type KeyValue, toBytes, toText } from "../kv/key-value.ts";
+import { checkOptions, checkValue, is, isObject, signalOf } from "../arguments.ts";
+import type { Cancellable } from "../connection/connection.ts";
+import { CompactedError, closedError, isOutage } from "../errors.ts";
+import { type Header, type KeyValue, toBytes, toText } from "../kv/key-value.ts";
 import { performance, setImmediate } from "../real-time.ts";
 import type { WatchEvent, Watcher } from "../watch/watch.ts";
+import { within } from "../within.ts";
 import { readPrefix } from "./read-prefix.ts";
 import type { RecipeClient } from "./recipe-client.ts";
 import { retryThroughOutages } from "./retry.ts";
@@ -24,7 +31,8 @@ export interface LiveOptions<T> {
 
 /**
  * A read-only map that mirrors the keys under a prefix. Its keys omit the prefix, and are in no particular order.
- * Updates are asynchronous, so the map may lag behind the cluster, even for your own writes.
+ * Updates are asynchronous, so the map may lag behind the cluster, even for your own writes. Use `syncLive` to wait
+ * until it has caught up.
  */
 export interface Live<T = string> extends ReadonlyMap<string, T>, AsyncDisposable {
   /** The store revision that the map reflects. It decreases only if the cluster is restored from a backup. */
@@ -49,11 +57,46 @@ export interface Live<T = string> extends ReadonlyMap<string, T>, AsyncDisposabl
   onChange(listener: (keys: readonly string[]) => void): () => void;
 }
 
+/**
+ * Waits until a live map reflects every write that was acknowledged before this call, to any client. When the promise
+ * resolves, the map's listeners have been called, and its `revision` is at least the revision that the cluster had at
+ * the time of the call. If the cluster was restored from a backup, the map reflects the restored cluster.
+ *
+ * The call needs permission to read only the map's prefix, and you can make it from a listener. It normally costs one
+ * small read and at most one more round trip. The map reads all its keys again instead after a lost connection, if its
+ * watch is more than a second late, and on servers without reliable progress notifications: etcd before 3.4.25 or
+ * 3.5.8, and etcd's gRPC proxy. Listeners are then called once, with the keys whose values differ.
+ *
+ * @param map A map that `client.live` returned.
+ * @param options `signal` cancels this call. The map keeps updating.
+ * @throws RpcError like a read, for example with code "unavailable" in an outage. The code is "deadline-exceeded" if the
+ * map has not caught up within the client's `requestTimeoutMs` after that read. The map keeps updating in both cases.
+ * @throws RpcError with code "cancelled" if the signal is aborted, the map is disposed of, or the client is closed.
+ * @throws The reason of `map.failed` if an error has stopped the map.
+ * @throws TypeError if `map` is your own implementation of `Live`, because its state cannot be verified.
+ * @example
+ * ```ts
+ * import { syncLive } from "keelson";
+ *
+ * await using flags = await client.live("flags/");
+ * await client.put("flags/beta", "on");
+ * await syncLive(flags);
+ * flags.get("beta"); // => "on"
+ * ```
+ */
+export async function syncLive(map: Live<unknown>, options: Cancellable = {}): Promise<void> {
+  await LiveMap.sync(map, signalOf("syncLive", options));
+}
+
 /** A stored value's text, with the result of parsing it. */
 type Entry<T> = { readonly text: string } & ({ readonly value: T } | { readonly error: unknown });
 
 /** How long parsing may occupy the event loop at a time. */
 const CHUNK_MS = 5;
+/** How often `syncLive` repeats its progress request. A member ignores the request while the watch is catching up. */
+const PROGRESS_RETRY_MS = 50;
+/** How long `syncLive` waits for the watch before it reads the keys instead. The watch's member may be stuck. */
+const WATCH_WAIT_MS = 1000;
 
 export class LiveMap<T> implements Live<T> {
   readonly #client: RecipeClient;
@@ -67,6 +110,15 @@ export class LiveMap<T> implements Live<T> {
   #revision = 0;
   /** The current watch. It is undefined while the keys are being loaded or reloaded. */
   #watcher: Watcher | undefined;
+  /** The content is also correct at this revision. Progress notifications advance it beyond `#revision`. */
+  #confirmedRevision = 0;
+  #loadsStarted = 0;
+  /** The load that the content is based on. Loads are numbered from 1. */
+  #lastLoad = { number: 0, clusterId: 0n };
+  /** Whether `syncLive` has closed the watch, so that the keys are read again. */
+  #isReloading = false;
+  /** One function for each waiting `syncLive` call. They are called whenever `#confirmedRevision` is set. */
+  readonly #syncWaiters = new Set<() => void>();
 
   private constructor(client: RecipeClient, prefix: string, { parse, signal }: LiveOptions<T>) {
     this.#client = client;
@@ -89,6 +141,23 @@ export class LiveMap<T> implements Live<T> {
     }
     map.#follow().catch((error: unknown) => map.#fail(error));
     return map;
+  }
+
+  /** See `syncLive`. */
+  static async sync(map: unknown, signal: AbortSignal | undefined): Promise<void> {
+    if (!isObject(map) || !(#end in map))
+      throw new TypeError(
+        "syncLive: the map must be one that client.live returned; await that call, and pass its result",
+      );
+    const end = new LinkedAbort([signal, map.#end.signal]);
+    try {
+      await map.#sync(end.signal);
+    } catch (error) {
+      map.#throwIfStopped();
+      throw error;
+    } finally {
+      end.unlink();
+    }
   }
 
   get revision(): number {
@@ -161,8 +230,13 @@ export class LiveMap<T> implements Live<T> {
     for (;;) {
       try {
         // `#load` has always set the watcher by now. The empty array only satisfies the type checker.
-        for await (const { events } of this.#watcher ?? []) await this.#apply(events);
-        return;
+        for await (const { header, events } of this.#watcher ?? []) {
+          if (events.length > 0) await this.#apply(events);
+          else this.#confirm(Math.max(this.#confirmedRevision, header.revision));
+        }
+        if (!this.#isReloading) return;
+        await this.#load();
+        continue;
       } catch (error) {
         if (!(error instanceof CompactedError) && !isOutage(error)) throw error;
       }
@@ -177,7 +251,8 @@ export class LiveMap<T> implements Live<T> {
    */
   async #load(): Promise<void> {
     const { signal } = this.#end;
-    const { kvs, revision } = await readPrefix(this.#client, this.#prefix, signal);
+    const number = ++this.#loadsStarted;
+    const { kvs, revision, clusterId } = await readPrefix(this.#client, this.#prefix, signal);
     const old = this.#content;
     const content = new Content<T>();
     const changed: string[] = [];
@@ -197,7 +272,10 @@ export class LiveMap<T> implements Live<T> {
     });
     signal.throwIfAborted();
     this.#content = content;
-    this.#watcher = this.#client.watch(this.#prefix, { prefix: true, startRevision: revision + 1, signal });
+    this.#lastLoad = { number, clusterId };
+    this.#isReloading = false;
+    const watchOptions = { prefix: true, startRevision: revision + 1, progressNotify: true, signal };
+    this.#watcher = this.#client.watch(this.#prefix, watchOptions);
     this.#publish(revision, changed);
   }
 
@@ -220,6 +298,7 @@ export class LiveMap<T> implements Live<T> {
 
   #publish(revision: number, keys: readonly string[]): void {
     this.#revision = revision;
+    this.#confirm(revision);
     if (keys.length === 0) return;
     for (const call of [...this.#listeners]) {
       if (!this.#listeners.has(call)) continue; // removed by an earlier listener
@@ -228,6 +307,74 @@ export class LiveMap<T> implements Live<T> {
         process.emitWarning(message, { type: "KeelsonWarning", detail: inspect(error) });
       });
     }
+  }
+
+  #confirm(revision: number): void {
+    this.#confirmedRevision = revision;
+    for (const waiter of this.#syncWaiters) waiter();
+  }
+
+  /** Implements `syncLive`. `signal` is also aborted when the map stops. */
+  async #sync(signal: AbortSignal): Promise<void> {
+    const earlierLoads = this.#loadsStarted;
+    const earlierRevision = this.#confirmedRevision;
+    // Read the first key of the prefix's range, because the user may not be allowed to read any key outside that range.
+    const { header } = await this.#client.get(this.#prefix || "\0", { countOnly: true, signal });
+    const canUseWatch = (): boolean => header.revision >= earlierRevision && this.#isFollowing(header);
+    // A load is a linearizable read, so any load that started after this call is sufficient.
+    const isSynced = (): boolean =>
+      this.#lastLoad.number > earlierLoads || (canUseWatch() && this.#confirmedRevision >= header.revision);
+    const startMs = performance.now();
+    while (!isSynced()) {
+      const waitedMs = performance.now() - startMs;
+      if (signal.aborted) throw new RpcError("cancelled", "the call was aborted by its signal");
+      if (waitedMs >= this.#client.connection.requestTimeoutMs)
+        throw new RpcError("deadline-exceeded", `the live map did not reach revision ${header.revision} in time`);
+      const watcher = this.#watcher;
+      if (canUseWatch() && waitedMs < WATCH_WAIT_MS) void this.#requestProgress(watcher);
+      else this.#reload(watcher);
+      await this.#waitBriefly(() => isSynced() || this.#watcher !== watcher, signal);
+    }
+    this.#revision = this.#confirmedRevision;
+  }
+
+  /**
+   * Whether the map's revisions are certainly those of the cluster that sent `header`. A restored cluster may keep its
+   * id, and may have reused the revisions by the time that the watch resumes, so a resumed watch proves nothing.
+   */
+  #isFollowing({ clusterId }: Header): boolean {
+    if (this.#watcher === undefined || this.#watcher.wasInterrupted || this.#isReloading) return false;
+    return clusterId === this.#lastLoad.clusterId;
+  }
+
+  async #requestProgress(watcher: Watcher | undefined): Promise<void> {
+    const wasRequested = await watcher?.requestProgress();
+    if (!wasRequested) this.#reload(watcher);
+  }
+
+  /** Makes `#follow` read the keys again, unless it has already given up this watcher. */
+  #reload(watcher: Watcher | undefined): void {
+    if (watcher === undefined || watcher !== this.#watcher) return;
+    this.#isReloading = true;
+    watcher.close();
+  }
+
+  /** Resolves when `condition` holds after an update, when the signal is aborted, or after PROGRESS_RETRY_MS. */
+  async #waitBriefly(condition: () => boolean, signal: AbortSignal): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const waiter = (): void => {
+      if (condition()) resolve();
+    };
+    this.#syncWaiters.add(waiter);
+    await within(promise, { timeMs: performance.now() + PROGRESS_RETRY_MS, signals: [signal] });
+    this.#syncWaiters.delete(waiter);
+  }
+
+  #throwIfStopped(): void {
+    const { ended } = this.#client.connection;
+    this.failed.throwIfAborted();
+    if (ended.aborted) throw closedError(ended);
+    if (this.#end.signal.aborted) throw new RpcError("cancelled", "the live map has stopped updating");
   }
 
   #fail(error: unknown): void {

@@ -39,13 +39,14 @@ export async function readPrefix(
   client: Reader,
   prefix: string,
   signal: AbortSignal,
-): Promise<{ readonly kvs: readonly KeyValue[]; readonly revision: number }> {
+): Promise<{ readonly kvs: readonly KeyValue[]; readonly revision: number; readonly clusterId: bigint }> {
   const kvs: KeyValue[] = [];
   // The revision of the first page, or 0 until that page has arrived.
   let revision = 0;
+  let clusterId = 0n;
   try {
     for await (const page of pagesOf(client, prefix, { signal })) {
-      if (revision === 0) revision = page.header.revision;
+      if (revision === 0) ({ revision, clusterId } = page.header);
       kvs.push(...page.kvs);
     }
   } catch (error) {
@@ -53,7 +54,7 @@ export async function readPrefix(
     if (!isSnapshotGone) throw error;
     return readPrefix(client, prefix, signal);
   }
-  return { kvs, revision };
+  return { kvs, revision, clusterId };
 }
 
 /**

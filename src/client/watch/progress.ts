@@ -41,17 +41,21 @@ export function requireReliableProgress(version: string | undefined): void {
  * neither a message nor a request, so there is at most one in every two periods.
  */
 export class ProgressRequests {
+  /** Sends a request now. Resolves with false if none was sent, because the server's responses may be unreliable. */
+  readonly request: () => Promise<boolean>;
   readonly #stop: () => void;
   #isQuiet = true;
 
   constructor(connection: Connection, link: MemberLink, { everyMs, ask }: { everyMs: number; ask: () => void }) {
-    const askIfReliable = async (): Promise<void> => {
+    this.request = async () => {
       const version = await connection.versionOf(link);
-      if (version !== undefined && hasReliableProgress(version)) ask();
+      const isReliable = version !== undefined && hasReliableProgress(version);
+      if (isReliable) ask();
+      return isReliable;
     };
     this.#stop = connection.intervals.add(() => {
       if (this.#isQuiet) {
-        void askIfReliable();
+        void this.request();
         // Count the request itself as activity, because a busy process may read the response late.
         this.#isQuiet = false;
       } else {

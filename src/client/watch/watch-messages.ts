@@ -37,6 +37,8 @@ export interface WatchMessagesOptions {
   readonly lost?: (reason: string) => void;
   /** Called when the watch has resumed after a lost connection. */
   readonly resumed?: () => void;
+  /** @internal Called for each stream that accepts progress requests, with the function that sends one. */
+  readonly onProgressAvailable?: (request: ProgressRequests["request"]) => void;
 }
 
 /** The codes after which a stream isn't reopened: it would fail again. */
@@ -159,8 +161,9 @@ export async function* watchMessages(
 async function* watchOnOneStream(
   connection: Connection,
   request: MessageInitShape<typeof WatchCreateRequestSchema>,
-  { signal, requireLeader, progressEveryMs = PROGRESS_EVERY_MS, needsProgress = false }: WatchMessagesOptions,
+  options: WatchMessagesOptions,
 ): AsyncGenerator<WatchResponse, void, undefined> {
+  const { signal, requireLeader, progressEveryMs = PROGRESS_EVERY_MS, needsProgress = false } = options;
   const { stream, endpoint } = await connection.duplex(Watch.method.watch, { requireLeader, signal });
   const send = (requestUnion: NonNullable<MessageInitShape<typeof WatchRequestSchema>["requestUnion"]>): void => {
     if (stream.writable) stream.write(create(WatchRequestSchema, { requestUnion }));
@@ -196,8 +199,10 @@ async function* watchOnOneStream(
         const isProxy = response.watchId !== WATCH_ID;
         if (needsProgress && isProxy) throw new NoProgressError("the gRPC proxy");
         if (needsProgress) requireReliableProgress(await connection.versionOf(endpoint));
-        if (!isProxy && !signal.aborted)
+        if (!isProxy && !signal.aborted) {
           progress ??= new ProgressRequests(connection, endpoint, { everyMs: progressEveryMs, ask });
+          options.onProgressAvailable?.(progress.request);
+        }
       }
       progress?.heard();
       // Report the id that the caller requested, instead of the internal id.

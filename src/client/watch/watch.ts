@@ -77,7 +77,10 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
   readonly #created: Promise<IteratorResult<WatchResponse, void>>;
   readonly #end: LinkedAbort;
   #isInterrupted = false;
+  #wasInterrupted = false;
   #isIterated = false;
+  /** Sends a progress request on the current stream. Undefined if there is no stream that accepts one. */
+  #requestProgress: (() => Promise<boolean>) | undefined;
 
   /** @internal */
   constructor(
@@ -93,8 +96,13 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
       signal,
       requireLeader,
       ...progressOptions,
+      onProgressAvailable: (request) => {
+        this.#requestProgress = request;
+      },
       lost: () => {
         this.#isInterrupted = true;
+        this.#wasInterrupted = true;
+        this.#requestProgress = undefined;
         onInterrupted?.();
       },
       resumed: () => {
@@ -109,6 +117,20 @@ export class Watcher implements AsyncIterable<WatchedChange>, AsyncDisposable {
   /** Whether the watch has lost its connection and has not resumed yet. It is updated only while you iterate. */
   get isInterrupted(): boolean {
     return this.#isInterrupted;
+  }
+
+  /** @internal Whether the watch has ever lost its connection. */
+  get wasInterrupted(): boolean {
+    return this.#wasInterrupted;
+  }
+
+  /**
+   * @internal Requests a progress notification as soon as the watcher has been created. Resolves with false if that is
+   * impossible, or if the server's notifications are unreliable. Never rejects.
+   */
+  async requestProgress(): Promise<boolean> {
+    await this.#created.catch(() => undefined); // the iteration reports the error
+    return (await this.#requestProgress?.()) ?? false;
   }
 
   /**

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { type Client, type Live, op } from "../../../src/client/index.ts";
+import { type Client, type Live, op, syncLive } from "../../../src/client/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { type Backend, Testbed, type Transport } from "./testbed.ts";
 import { withUsers } from "./users.ts";
@@ -58,6 +58,39 @@ export function portableLiveTests(start: () => Promise<Backend>): void {
     await eventually("the watch continues the read", () => map.get("99") === "after page 2");
   });
 
+  test("syncLive waits for the writes of any client, whether or not they are under the prefix", async () => {
+    await using backend = await start();
+    const [client, writer] = [backend.client(), backend.client()];
+    await using map = await client.live("synced/");
+    await syncLive(map);
+    for (let round = 1; round <= 10; round++) {
+      await writer.put("synced/kept", `${round}`);
+      await writer.put("synced/deleted", "");
+      await writer.delete("synced/deleted");
+      const { header } = await writer.put(round % 2 === 0 ? "unrelated" : "synced/last", "");
+      await Promise.all([syncLive(map), syncLive(map)]);
+      assert.deepEqual([map.get("kept"), map.has("deleted"), map.isConnected], [`${round}`, false, true]);
+      assert.ok(map.revision >= header.revision);
+    }
+    await reach(map, await writer.put("synced/later", ""));
+  });
+
+  test("a listener can await syncLive", async () => {
+    await using backend = await start();
+    const client = backend.client();
+    await using map = await client.live("echo/");
+    const seen = Promise.withResolvers<string | undefined>();
+    map.onChange(async (keys) => {
+      if (!keys.includes("first")) return;
+      await client.put("echo/second", "2");
+      await client.put("unrelated", "");
+      await syncLive(map).catch(seen.reject);
+      seen.resolve(map.get("second"));
+    });
+    await client.put("echo/first", "1");
+    assert.equal(await seen.promise, "2");
+  });
+
   test("live distinguishes keys that aren't UTF-8", async () => {
     await using backend = await start();
     const client = backend.client();
@@ -104,6 +137,54 @@ export function liveTests(transport: Transport): void {
     await eventually("it has failed", () => map.failed.aborted);
     assert.deepEqual([map.failed.reason.code, map.isConnected, map.get("a")], ["permission-denied", false, "1"]);
     await assert.rejects(ann.live("app/"), { code: "permission-denied" });
+  });
+
+  test("syncLive needs only the permission to read the prefix, and rejects when that is revoked", async () => {
+    await using testbed = await Testbed.start(transport);
+    const { root, ann } = await withUsers(testbed);
+    await using map = await ann.live("app/");
+    await root.put("app/a", "1");
+    const { header } = await root.put("other", "");
+    await syncLive(map);
+    assert.deepEqual([map.get("a"), map.revision], ["1", header.revision]);
+    await root.auth.revoke("app", "app/", { prefix: true });
+    await eventually("it has failed", () => map.failed.aborted);
+    await assert.rejects(syncLive(map), (error) => error === map.failed.reason);
+  });
+
+  test("syncLive catches up after a lost connection and a compaction", async () => {
+    await using testbed = await Testbed.start(transport);
+    const [writer, route] = [testbed.client(), await testbed.addRoute()];
+    await using map = await testbed.client(route.options).live("");
+    await reach(map, await writer.put("deleted", ""));
+    route.hold();
+    route.cut();
+    await writer.delete("deleted");
+    await writer.compact((await writer.put("added", "1")).header.revision);
+    const syncing = syncLive(map);
+    route.release();
+    await syncing;
+    assert.deepEqual([...map], [["added", "1"]]);
+  });
+
+  test("syncLive rejects if it is cancelled, if the map stops, or if the map is not from client.live", async () => {
+    await using testbed = await Testbed.start(transport);
+    const [client, cancel] = [testbed.client(), new AbortController()];
+    const [map, disposed] = [await client.live(""), await client.live("")];
+    testbed.route.hold();
+    const rejections = [
+      assert.rejects(syncLive(map, { signal: cancel.signal }), { code: "cancelled", message: /its signal/ }),
+      assert.rejects(syncLive(disposed), { code: "cancelled", message: /map has stopped/ }),
+    ];
+    cancel.abort();
+    await disposed[Symbol.asyncDispose]();
+    await Promise.all(rejections);
+    testbed.route.release();
+    await syncLive(map);
+    client.close();
+    await assert.rejects(syncLive(map), { code: "cancelled", message: "the client is closed" });
+    for (const other of [new Map(), Promise.resolve(map), undefined])
+      await assert.rejects(syncLive(other as never), { name: "TypeError", message: /client\.live returned/ });
   });
 
   test("a listener's error is a warning, and affects neither the map nor other listeners", async (t) => {

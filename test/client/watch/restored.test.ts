@@ -1,7 +1,7 @@
 // Watches on a cluster that is restored from a backup while they run.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Client, CompactedError, RestoredError } from "../../../src/client/index.ts";
+import { Client, CompactedError, RestoredError, syncLive } from "../../../src/client/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { FakeMember, type WatchStream } from "../fake-member.ts";
 
@@ -89,3 +89,32 @@ test("a live map reloads after a restore, including a key whose revision was reu
   streams[0]?.end();
   assert.deepEqual([await changed, map.revision, Object.fromEntries(map)], [["a", "c"], 5, { a: "new", b: "same" }]);
 });
+
+for (const [sign, header, isInterrupted] of [
+  ["another cluster ID", { clusterId: 2n, revision: 25n }, false],
+  ["a lower revision", { clusterId: 1n, revision: 5n }, false],
+  ["a lost connection", { clusterId: 1n, revision: 25n }, true],
+] as const) {
+  test(`syncLive reflects a restored cluster whose only sign is ${sign}`, async () => {
+    const kvs = (value: string) => [{ key: Buffer.from("a"), value: Buffer.from(value), modRevision: 4n }];
+    let cluster = { header: { clusterId: 1n as bigint, revision: 25n as bigint }, kvs: kvs("old") };
+    const streams: WatchStream[] = [];
+    await using member = await FakeMember.start({
+      watch: (stream) => {
+        stream.send({ created: true, header: cluster.header });
+        streams.push(stream);
+      },
+      range: () => cluster,
+    });
+    await using client = new Client({ endpoints: [member.endpoint] });
+    await using map = await client.live("");
+    await eventually("it watches", () => streams.length === 1);
+    cluster = { header, kvs: kvs("new") };
+    if (isInterrupted) {
+      streams[0]?.end();
+      await eventually("the watch has resumed", () => streams.length === 2 && map.isConnected);
+    }
+    await syncLive(map);
+    assert.deepEqual([map.get("a"), map.revision], ["new", Number(header.revision)]);
+  });
+}
