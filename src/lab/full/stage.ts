@@ -60,6 +60,7 @@ const COVERAGE_COUNTERS = [
   "alarms disarmed",
   "contenders evicted",
   "live maps followed",
+  "live maps synchronized",
   "wide batches deleted",
   "streams stranded without a leader",
   "lists of several pages",

@@ -1,4 +1,4 @@
-// Injected bugs in the client's list, update and TTL guarantees, and in the cluster clock that expires keys.
+// Injected bugs in the client's list, update, TTL and live map guarantees, and in the cluster clock that expires keys.
 import type { Patch, PlantedBug } from "../planted-bug.ts";
 
 const PAGES = "src/client/recipes/read-prefix.ts";
@@ -38,5 +38,10 @@ export const guaranteeBugs: readonly PlantedBug[] = [
     file: NOTE,
     find: "this.restored = this.noted && {",
     replace: "this.restored = undefined && {",
+  }),
+  bug(746, "live-map-synced-early", "syncLive resolves before the map has reached the cluster's revision", {
+    file: "src/client/recipes/live.ts",
+    find: "(canUseWatch() && this.#confirmedRevision >= header.revision)",
+    replace: "canUseWatch()",
   }),
 ];
