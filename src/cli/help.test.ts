@@ -72,7 +72,11 @@ function examplesIn(text: string): readonly (readonly string[])[] {
 async function checkExample(words: readonly string[]): Promise<void> {
   const program = await programFor(words);
   program.hook("preAction", () => {
-    if (words[0] === "serve") loadConfig(words.slice(1), {});
+    if (words[0] === "serve")
+      loadConfig(
+        words.slice(1).filter((word) => word !== "--check"),
+        {},
+      );
     throw new Error("valid");
   });
   const outcome = await program.parseAsync(words, { from: "user" }).then(() => "it ran", messageOf);
