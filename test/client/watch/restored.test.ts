@@ -1,7 +1,9 @@
 // Watches on a cluster that is restored from a backup while they run.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Client, CompactedError, RestoredError, syncLive } from "../../../src/client/index.ts";
+import type { RangeResponseSchema } from "../../../src/protocol/etcd/proto/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { FakeMember, type WatchStream } from "../fake-member.ts";
 
@@ -70,17 +72,25 @@ test("an observer gets the leader of a restored cluster, though its revision is 
   assert.deepEqual([(await leaders.next()).value?.text, (await leaders.next()).value?.text], ["old", "new"]);
 });
 
+/** Starts a member that serves the current result of `cluster`, and adds its watch streams to `streams`. */
+function startMemberOf(
+  cluster: () => MessageInitShape<typeof RangeResponseSchema> & { header: { clusterId: bigint; revision: bigint } },
+  streams: WatchStream[],
+): Promise<FakeMember> {
+  return FakeMember.start({
+    watch: (stream) => {
+      stream.send({ created: true, header: cluster().header });
+      streams.push(stream);
+    },
+    range: cluster,
+  });
+}
+
 test("a live map reloads after a restore, including a key whose revision was reused", async () => {
   const kv = (key: string, value: string) => ({ key: Buffer.from(key), value: Buffer.from(value), modRevision: 4n });
   let cluster = { header: { clusterId: 1n, revision: 25n }, kvs: [kv("a", "old"), kv("b", "same"), kv("c", "gone")] };
   const streams: WatchStream[] = [];
-  await using member = await FakeMember.start({
-    watch: (stream) => {
-      stream.send({ created: true, header: cluster.header });
-      streams.push(stream);
-    },
-    range: () => cluster,
-  });
+  await using member = await startMemberOf(() => cluster, streams);
   await using client = new Client({ endpoints: [member.endpoint] });
   await using map = await client.live("");
   await eventually("it watches", () => streams.length > 0);
@@ -99,13 +109,7 @@ for (const [sign, header, isInterrupted] of [
     const kvs = (value: string) => [{ key: Buffer.from("a"), value: Buffer.from(value), modRevision: 4n }];
     let cluster = { header: { clusterId: 1n as bigint, revision: 25n as bigint }, kvs: kvs("old") };
     const streams: WatchStream[] = [];
-    await using member = await FakeMember.start({
-      watch: (stream) => {
-        stream.send({ created: true, header: cluster.header });
-        streams.push(stream);
-      },
-      range: () => cluster,
-    });
+    await using member = await startMemberOf(() => cluster, streams);
     await using client = new Client({ endpoints: [member.endpoint] });
     await using map = await client.live("");
     await eventually("it watches", () => streams.length === 1);

@@ -1,6 +1,7 @@
 // Tests `client.live` in virtual time, with a concurrent writer that also compacts.
 import assert from "node:assert/strict";
-import { type Client, compare, type Live, op } from "../../../src/client/index.ts";
+import { mock } from "node:test";
+import { type Client, compare, type Live, op, syncLive } from "../../../src/client/index.ts";
 import type { Simulation } from "../../../src/testing/index.ts";
 import { failSeed, ignoreOutage, testInVirtualTime, testUnderRandomFaults, until } from "./runs.ts";
 
@@ -32,6 +33,22 @@ export function liveSimulations(): void {
     await chaos;
     const isCurrent = (map: Live) => map.isConnected && states[map.revision] === states.at(-1);
     await until(sim, () => maps.size === 2 && [...maps.values()].every(isCurrent));
+  });
+
+  testInVirtualTime("syncLive needs one small read if nothing has changed, and rejects in an outage", async (sim) => {
+    const client = sim.client();
+    await using map = await client.live(PREFIX);
+    const { header } = await client.put("unrelated", "1");
+    const get = mock.method(client, "get");
+    await syncLive(map);
+    assert.deepEqual([map.revision, get.mock.callCount()], [header.revision, 1]);
+    for (const target of sim.members) sim.inflict({ kind: "crash", target, ms: 40_000 });
+    await sim.sleep(1000);
+    await assert.rejects(syncLive(map), { code: "unavailable" });
+    await sim.sleep(45_000);
+    await client.put(`${PREFIX}a`, "1");
+    await syncLive(map);
+    assert.equal(map.get("a"), "1");
   });
 
   for (const isWatching of [true, false]) {
