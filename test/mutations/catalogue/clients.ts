@@ -140,8 +140,8 @@ export const clientAndApiBugs: readonly PlantedBug[] = [
     },
     {
       file: "src/db/api/methods.ts",
-      find: 'defragment: { auth: "root of this member"',
-      replace: 'defragment: { auth: "user"',
+      find: 'defragment: {\n      auth: "root of this member"',
+      replace: 'defragment: {\n      auth: "user"',
     },
   ),
   bug(
