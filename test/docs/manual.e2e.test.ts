@@ -74,6 +74,13 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     section.skipBlock("[Unit]", "test/deploy/unit.deploy.test.ts lets systemd load it");
   });
 
+  procedure(["operating", "Check the settings"], async (section, site) => {
+    const [host] = await site.configured();
+    const block = section.next();
+    // The machines have one user.
+    await host.paste({ ...block, text: block.text.replace("runuser -u keelson -- /usr/local/bin/", "") });
+  });
+
   procedure(["operating", "Start a cluster of three"], async (section, site) => {
     const hosts = await Promise.all([site.host("a"), site.host("b"), site.host("c")]);
     const settings = section.next();

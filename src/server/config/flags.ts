@@ -166,7 +166,7 @@ export const FLAGS = {
     "limits",
     quotaValue(),
     "0",
-    "maximum size of the store in bytes, above which writes are rejected. The largest quota is 64 GiB, and -1 disables the quota; default: 2 GiB",
+    "maximum size of the store in bytes, above which writes are rejected. The largest supported quota is 64 GiB. A larger value, or -1 to disable the quota, is accepted with a warning; default: 2 GiB",
   ),
   "max-log-bytes": flag(
     "limits",
