@@ -9,11 +9,8 @@
 //
 // Later writes wait behind the release. Otherwise, `tryLock` would find the lock still held, and a revocation would
 // delete a key that was put after it. Reads, renewals and calls that skip the queue never wait. Each call waits only
-// for calls that were started before it, which rules out deadlocks.
-//
-// An `update` or a `transaction` that retries after a conflict is not a later write: it keeps the gate of its first
-// commit. Otherwise, it could never commit on a busy counter. The member holds back the counter's increments until the
-// commit arrives, a release waits for those increments, and the commit would wait behind that release.
+// for calls that were started before it, which rules out deadlocks. A call that keeps conflicting on a counter
+// counts as started at its first commit (see recipes/conflict.ts).
 import { onAbort } from "../abort.ts";
 import { IndeterminateError } from "../errors.ts";
 import { performance } from "../real-time.ts";

@@ -80,15 +80,12 @@ export async function transaction<T>(
   { signal }: Cancellable,
 ): Promise<T> {
   const backoff = new ConflictBackoff(client, "client.transaction", signal);
-  let releaseGate: ReleaseGate | undefined;
   for (;;) {
     const attempt = new Attempt(client, signal);
     try {
       const result = await attempt.run(action);
       await attempt.finishReads();
-      // A retry keeps the position of the first commit among the client's releases.
-      releaseGate ??= client.connection.releaseGate;
-      if (await attempt.commit(releaseGate)) return result;
+      if (await attempt.commit(backoff.gateForCommit())) return result;
     } catch (error) {
       if (!attempt.isCompacted) throw error;
     }

@@ -6,7 +6,6 @@
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { isObject } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
-import type { ReleaseGate } from "../connection/release-order.ts";
 import { commitExpiring, expiringPut, newKeyLease } from "../expiring-put.ts";
 import { range } from "../kv/index.ts";
 import { type Bytes, KeyValue, toBytes, toMapKey } from "../kv/key-value.ts";
@@ -53,7 +52,6 @@ export async function updateInTurn(
   const { connection } = client;
   const read = toRangeRequest(key, {});
   const backoff = new ConflictBackoff(client, method, signal);
-  let releaseGate: ReleaseGate | undefined;
   for (;;) {
     // `turn.ask` passes what is left of the queue's timeout to its callback, which sends the request.
     const { kvs } = await turn.ask((remainingMs) => range(connection, read, { signal, remainingMs }));
@@ -67,9 +65,7 @@ export async function updateInTurn(
     if (newLease === undefined) txn.do(op.put(key, value, { lease: kv?.lease }));
     else txn.do(expiringPut(key, value, newLease), op.get(key, { keysOnly: true }));
     const leases = newLease === undefined ? [] : [newLease];
-    // A retry keeps the position of the first commit among the client's releases.
-    releaseGate ??= connection.releaseGate;
-    const options = { leases, signal, releaseGate };
+    const options = { leases, signal, releaseGate: backoff.gateForCommit() };
     // Unlike the read, the write ignores the remaining time, because the read's response has restarted the timeout.
     const { succeeded, header, responses } = await turn.ask(() => commitExpiring(connection, txn, options));
     if (succeeded) {

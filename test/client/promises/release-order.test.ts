@@ -387,3 +387,18 @@ testOnStage("a transaction or an update that begins after a waiting release foll
   for (const { modRevision: revision } of kvs)
     assert.equal((await client.get("name/", { prefix: true, revision })).count, 0);
 });
+
+testOnStage("the retry of an update follows a release, and the writes behind it", async (stage) => {
+  const { other: client } = stage;
+  const rival = stage.program().client;
+  const lock = await client.lock("name");
+  const calls: Promise<unknown>[] = [];
+  let attempts = 0;
+  const pointer = await client.update("pointer", async () => {
+    if (++attempts <= 3) await rival.put("pointer", "old");
+    else calls.push(increments(client, 1000), lock.release(), client.put("target", ""));
+    return "target";
+  });
+  await Promise.all(calls);
+  assert.ok(await client.getKey("target", { revision: pointer?.modRevision ?? assert.fail() }));
+});
