@@ -325,13 +325,16 @@ export class LiveMap<T> implements Live<T> {
     const isSynced = (): boolean =>
       this.#lastLoad.number > earlierLoads || (canUseWatch() && this.#confirmedRevision >= header.revision);
     const startMs = performance.now();
+    // Each watcher gets the full wait. Otherwise, the calls that waited through a slow load would cause another one.
+    let watch = { watcher: this.#watcher, sinceMs: startMs };
     while (!isSynced()) {
-      const waitedMs = performance.now() - startMs;
+      const nowMs = performance.now();
       if (signal.aborted) throw new RpcError("cancelled", "the call was aborted by its signal");
-      if (waitedMs >= this.#client.connection.requestTimeoutMs)
+      if (nowMs - startMs >= this.#client.connection.requestTimeoutMs)
         throw new RpcError("deadline-exceeded", `the live map did not reach revision ${header.revision} in time`);
       const watcher = this.#watcher;
-      if (canUseWatch() && waitedMs < WATCH_WAIT_MS) void this.#requestProgress(watcher);
+      if (watcher !== watch.watcher) watch = { watcher, sinceMs: nowMs };
+      if (canUseWatch() && nowMs - watch.sinceMs < WATCH_WAIT_MS) void this.#requestProgress(watcher);
       else this.#reload(watcher);
       await this.#waitBriefly(() => isSynced() || this.#watcher !== watcher, signal);
     }

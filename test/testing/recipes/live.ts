@@ -51,6 +51,31 @@ export function liveSimulations(): void {
     assert.equal(map.get("a"), "1");
   });
 
+  testInVirtualTime("steady syncLive calls stop reloading a large map after a lost connection", async (sim) => {
+    const client = sim.client();
+    await using map = await client.live(PREFIX);
+    const get = client.get.bind(client);
+    let loads = 0;
+    mock.method(client, "get", async (...args: Parameters<typeof get>) => {
+      const result = await get(...args);
+      if (args[1]?.countOnly) return result;
+      loads++;
+      await sim.sleep(1500);
+      return result;
+    });
+    await sim.sleep(1000);
+    for (const target of sim.members) sim.inflict({ kind: "crash", target, ms: 500 });
+    await sim.sleep(5000);
+    const calls = [];
+    for (let count = 0; count < 50; count++) {
+      await client.put("unrelated", "");
+      calls.push(syncLive(map));
+      await sim.sleep(200);
+    }
+    await Promise.all(calls);
+    assert.equal(loads, 1);
+  });
+
   for (const isWatching of [true, false]) {
     testInVirtualTime(
       `a live map survives a long outage ${isWatching ? "of its watch" : "just after its read"}`,
