@@ -5,7 +5,7 @@ import type { LoadedConfig } from "./config/server-config.ts";
 import { openLog } from "./log/log.ts";
 import { fitToLimits } from "./process/memory-limit.ts";
 import { settingsWarnings } from "./start-warnings.ts";
-import { Security } from "./tls/index.ts";
+import { requireCertificates, Security } from "./tls/index.ts";
 
 /**
  * Writes the startup warnings to standard error in the configured log format, whatever the log level. Throws
@@ -18,6 +18,7 @@ export async function checkConfig({ config: configured, warnings }: LoadedConfig
     for (const warning of [...warnings, ...limitWarnings]) log.warn(warning);
     await requireUsableJwt(config);
     await Security.check(config, log);
+    requireCertificates(config);
     for (const warning of settingsWarnings(config)) log.warn(warning);
   } finally {
     await written();

@@ -28,7 +28,7 @@ import type { RefusalReport } from "./ports/listeners.ts";
 import { type ClientPorts, openPorts } from "./ports/ports.ts";
 import { memoryBudget } from "./process/memory-limit.ts";
 import { processHost } from "./process-host.ts";
-import { certificateUser, Security } from "./tls/index.ts";
+import { certificateUser, requireCertificates, Security } from "./tls/index.ts";
 import { serveUi } from "./ui/serve-ui.ts";
 
 const STARTING = "the member is starting";
@@ -60,6 +60,7 @@ export async function openClientSide(
 ): Promise<ClientSide> {
   const onRepaired = (): void => options.repairs.count("certificate");
   const security = resources.adopt(await Security.open(config, options.log, onRepaired), (opened) => opened.close());
+  requireCertificates(config);
   const ports = await openPorts(config, security, resources, options.log);
   const monitoring = new Monitoring(config, { ...options, security });
   return { security, monitoring, api: new ClientApi({ ...options, config, ports, monitoring }) };

@@ -3,3 +3,4 @@ export { measureSecurity } from "./certificate-metrics.ts";
 export { certificateUser, type UserName } from "./certificate-names.ts";
 export { SecureSockets } from "./secure-sockets.ts";
 export { Security } from "./security.ts";
+export { requireCertificates } from "./require-certificates.ts";

@@ -10,6 +10,7 @@ import { loadConfig } from "../config/server-config.ts";
 import type { Logger } from "../log/log.ts";
 import { Listeners } from "../ports/listeners.ts";
 import { openPorts } from "../ports/ports.ts";
+import { requireCertificates } from "./require-certificates.ts";
 import { Security } from "./security.ts";
 
 interface Line {
@@ -50,6 +51,7 @@ async function start(t: TestContext, log: Logger, flags: readonly string[]) {
   );
   const security = await Security.open(config, log);
   t.after(() => security.close());
+  requireCertificates(config);
   const parts = new AsyncDisposableStack();
   t.after(() => parts.disposeAsync());
   const ports = await openPorts(config, security, parts, log);

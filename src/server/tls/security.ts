@@ -13,7 +13,6 @@ import { ExpiryWarnings } from "./expiry-warnings.ts";
 import { peerSockets } from "./peer-sockets.ts";
 import { RefusalLog } from "./refusal-log.ts";
 import { Reloadable, type ReloadableOptions } from "./reloaded.ts";
-import { requireCertificates } from "./require-certificates.ts";
 import { parseSecretFile } from "./secret-file.ts";
 import { SecureSockets } from "./secure-sockets.ts";
 import { securityWarnings } from "./security-warnings.ts";
@@ -106,7 +105,6 @@ export class Security {
         log,
       }),
     };
-    requireCertificates(config);
     return new Security(parts, config, log);
   }
 

@@ -30,6 +30,9 @@ test("a restored cluster has the backup's keys and revision, and accepts writes"
   const refused = await runKeelson(["snapshot", "restore", broken, ...cluster.member(0).flags]);
   assert.equal(refused.status, 2);
   assert.match(refused.stderr, /cannot restore \S+broken\.db: its checksum is wrong/);
+  // A restore opens no port, so it needs no certificate for an https:// URL.
+  const secure = ["--listen-peer-urls=https://127.0.0.1:1", `--data-dir=${path.join(directory, "secure")}`];
+  assert.equal((await runKeelson(["snapshot", "restore", file, ...secure])).status, 0);
   const [blank, ...others] = cluster.members;
   assert.ok(blank !== undefined);
   for (const { flags, name } of others) {
