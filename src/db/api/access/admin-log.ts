@@ -120,6 +120,8 @@ function targetOf(request: object): object | undefined {
   const target: Record<string, unknown> = { ...summarizeRequest(request, { isComplete: false }) };
   for (const [name, value] of Object.entries(request))
     if (MEMBER_ID_FIELDS.includes(name) && typeof value === "bigint") target[name] = value.toString(16);
+  const { peerURLs } = target;
+  if (Array.isArray(peerURLs)) target["peerURLs"] = peerURLs.map(withoutCredentials);
   if (isMessage(request, AlarmRequestSchema)) {
     target["action"] = enumName(AlarmRequest_AlarmAction, request.action);
     target["alarm"] = enumName(AlarmType, request.alarm);
@@ -129,6 +131,11 @@ function targetOf(request: object): object | undefined {
     target["perm"] = { ...keys, permType: enumName(Permission_Type, request.perm.permType) };
   }
   return Object.keys(target).length === 0 ? undefined : target;
+}
+
+/** Removes the `user:password@` part of a URL. */
+function withoutCredentials(url: unknown): unknown {
+  return typeof url === "string" ? url.replace(/\/\/.*@/s, "//") : url;
 }
 
 /** Returns the number itself if the enum has no such value. */
