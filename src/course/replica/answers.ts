@@ -10,7 +10,7 @@ import type { CourseAddress } from "../protocol.ts";
 import type { PutCommand } from "./store.ts";
 
 /** A committed put and its place in the log. */
-interface AppliedPut {
+export interface AppliedPut {
   readonly index: number;
   readonly term: number;
   readonly command: PutCommand;

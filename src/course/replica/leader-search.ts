@@ -2,23 +2,17 @@
 // few heartbeats (settings.ts). A follower with a waiting client pings its leader, and starts an election if no
 // response comes.
 import type { Prng } from "../../base/index.ts";
-import type { RoundTrip } from "./round-trip.ts";
 import type { ReplicaSettings } from "./settings.ts";
-
-/**
- * The round trips to wait before an election. A ping takes two if the leader must first confirm its leadership, and so
- * does an earlier election: one for the pre-votes, and one for the votes.
- */
-const roundTripsBeforeElection = 2.5;
+import type { Timeouts } from "./timeouts.ts";
 
 /** The timers of a search for the leader. A search begins when a request needs a leader, and ends when one is heard. */
 export class LeaderSearch {
-  readonly #settings: Pick<ReplicaSettings, "askMs" | "searchTimeoutMs">;
+  readonly #settings: Pick<ReplicaSettings, "searchTimeoutMs">;
   readonly #random: Prng;
-  readonly #roundTrip: RoundTrip;
+  readonly #timeouts: Timeouts;
   /**
    * The times (ms) of the next ping and the next election. Both are Infinity while no search is active. The election's
-   * time excludes the round trips, because their length may be unknown when it is scheduled.
+   * time excludes `electionDelayMs`, because the round trip may be unknown when it is scheduled.
    */
   #pingAt = Number.POSITIVE_INFINITY;
   #electionAt = Number.POSITIVE_INFINITY;
@@ -27,10 +21,10 @@ export class LeaderSearch {
   /** When `end` was last called, ms. */
   #endedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(settings: Pick<ReplicaSettings, "askMs" | "searchTimeoutMs">, random: Prng, roundTrip: RoundTrip) {
+  constructor(settings: Pick<ReplicaSettings, "searchTimeoutMs">, random: Prng, timeouts: Timeouts) {
     this.#settings = settings;
     this.#random = random;
-    this.#roundTrip = roundTrip;
+    this.#timeouts = timeouts;
   }
 
   get isActive(): boolean {
@@ -58,18 +52,18 @@ export class LeaderSearch {
 
   /** Whether the leader was heard so recently that another replica's suspicion must be older than that message. */
   hasJustEnded(now: number): boolean {
-    return now - this.#endedAt < roundTripsBeforeElection * this.#roundTrip.ms;
+    return now - this.#endedAt < this.#timeouts.electionDelayMs;
   }
 
-  /** Whether to ping the leader now. If so, the next ping is due after askMs, or a quarter of a round trip. */
+  /** Whether to ping the leader now. If so, schedules the next ping. */
   takeDuePing(now: number): boolean {
     if (now < this.#pingAt) return false;
-    this.#pingAt = now + Math.max(this.#settings.askMs, this.#roundTrip.ms / 4);
+    this.#pingAt = now + this.#timeouts.pingMs;
     return true;
   }
 
   isElectionDue(now: number): boolean {
-    return now >= this.#electionAt + roundTripsBeforeElection * this.#roundTrip.ms;
+    return now >= this.#electionAt + this.#timeouts.electionDelayMs;
   }
 
   /**

@@ -5,16 +5,13 @@
 // time. Each receives the others' requests half a round trip before any response. 2 and 3 give way to the lowest id,
 // so only 1 becomes a candidate. To Raft, giving way looks like a late timer and lost responses, so it is always safe.
 import type { Message, RaftNode } from "../../raft/index.ts";
-import type { RoundTrip } from "./round-trip.ts";
-
-/** A winner's first append arrives two round trips after its PreVote, and one after its RequestVote. */
-const roundTripsToWin = { PreVote: 2.5, RequestVote: 1.5 };
+import type { Timeouts } from "./timeouts.ts";
 
 type VoteRequest = Extract<Message, { type: "PreVote" | "RequestVote" }>;
 
 /** Decides when this replica suspends its own campaign, so that another replica's can finish. */
 export class Rivals {
-  readonly #roundTrip: RoundTrip;
+  readonly #timeouts: Timeouts;
   /**
    * The term for which this replica last gave way to a PreVote. It does so only once per term, because rivals that can
    * send but not receive would otherwise prevent all elections.
@@ -22,8 +19,8 @@ export class Rivals {
   #term: number | undefined;
   #givesWayUntil = Number.NEGATIVE_INFINITY;
 
-  constructor(roundTrip: RoundTrip) {
-    this.#roundTrip = roundTrip;
+  constructor(timeouts: Timeouts) {
+    this.#timeouts = timeouts;
   }
 
   /** Whether a rival's election may still be in progress. */
@@ -44,7 +41,7 @@ export class Rivals {
       if (this.#term === term || !isBetterRival(request, node)) return;
       this.#term = term;
     } else if (term !== node.term || node.votedFor !== from) return;
-    this.#givesWayUntil = now + roundTripsToWin[type] * this.#roundTrip.ms;
+    this.#givesWayUntil = now + this.#timeouts.giveWayMs(type);
   }
 }
 

@@ -1,4 +1,4 @@
-// An estimate of the round trip between replicas, by which the replica extends its timeouts (settings.ts). It includes
+// An estimate of the round trip between replicas, by which the replica extends its timeouts (timeouts.ts). It includes
 // the time that processes wait for a CPU. Raft's safety doesn't depend on the estimate.
 //
 // A leader times the responses to its appends. Followers get no regular responses, so every message also carries the

@@ -2,10 +2,7 @@
 // and 100 gets), which awards a bonus for up to 2,200 messages. To compare values, change one and run `keelson simulate
 // --config all --seeds 1..10` before and after.
 //
-// The timeouts are those for a network without delay. The replica measures the round trip (round-trip.ts), and extends
-// `searchTimeoutMs`, `askMs`, `handOverMs`, `resendTicks` and `electionTimeoutTicks` accordingly.
-//
-// A notice is a message in which the leader tells a follower which puts it has answered (answers.ts).
+// The timeouts are those for a network without delay. timeouts.ts extends them by the measured round trip.
 import type { RaftConfig } from "../../raft/index.ts";
 
 /** Times in ms of the replica's monotonic clock, unless in ticks. */
@@ -27,8 +24,8 @@ export interface ReplicaSettings {
   /** A new leader waits at most this long for all other replicas to report which older puts have been answered. */
   readonly doubtMs: number;
   /**
-   * If requests arrive at shorter intervals than this, the leader sends no notices, because the next append carries the
-   * same information soon enough.
+   * If requests arrive at shorter intervals than this, the leader sends no notices (notices.ts), because the next
+   * append carries the same information soon enough.
    */
   readonly noticeGapMs: number;
   /** The number of followers that receive a notice while links lose messages. Otherwise one does. */

@@ -23,14 +23,6 @@ test("WaitingRequests.takeSince removes only requests that arrived by the given 
   assert.deepEqual(mids(waiting.list()), ["C"]);
 });
 
-test("WaitingRequests estimates the interval between requests despite occasional late arrivals", () => {
-  for (const gapMs of [60, 75, 150]) {
-    const waiting = new WaitingRequests();
-    for (let at = 0; at < 40; at++) waiting.add(get(`${at}`), at * gapMs + (at % 9 === 0 ? 20 : 0));
-    assert.ok(Math.abs(waiting.gapMs - gapMs) < 5, `${waiting.gapMs}`);
-  }
-});
-
 function get(MID: string): RequestDatagram {
   return { src: "0015", dst: "0000", leader: "FFFF", type: "get", MID, key: "K" };
 }

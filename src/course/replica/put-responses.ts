@@ -1,0 +1,117 @@
+// Follows each put from its proposal to its response. A put must be answered exactly once, even if the leader changes,
+// so the replicas share a record of answered puts (answers.ts). A put is "open" if it is applied, but not known to be
+// answered. Whichever replica leads responds to the open puts, including those that an earlier leader proposed.
+import type { Entry, RaftNode } from "../../raft/index.ts";
+import type { CourseAddress, RequestDatagram } from "../protocol.ts";
+import type { Answered, AnsweredReport, Answers, AppliedPut } from "./answers.ts";
+import type { Leadership } from "./leadership.ts";
+import type { Notices } from "./notices.ts";
+import type { Outbox } from "./outbox.ts";
+import { type Proposal, ProposedPuts } from "./proposed-puts.ts";
+import type { ReplicaSettings } from "./settings.ts";
+
+/** Responds to applied puts, and keeps the record of those responses up to date. */
+export class PutResponses {
+  readonly #node: Pick<RaftNode, "term" | "leader">;
+  readonly #answers: Answers;
+  readonly #leadership: Leadership;
+  readonly #notices: Notices;
+  readonly #outbox: Outbox;
+  readonly #tickMs: number;
+
+  readonly #proposals = new ProposedPuts();
+  /** The record at an earlier tick. A tick later, its responses have been sent. */
+  #sending: { readonly answered: Answered; readonly at: number } | undefined;
+  /** The record as it was last persisted. */
+  #persisted: Answered;
+
+  constructor(parts: {
+    node: RaftNode;
+    answers: Answers;
+    leadership: Leadership;
+    notices: Notices;
+    outbox: Outbox;
+    settings: ReplicaSettings;
+  }) {
+    this.#node = parts.node;
+    this.#answers = parts.answers;
+    this.#leadership = parts.leadership;
+    this.#notices = parts.notices;
+    this.#outbox = parts.outbox;
+    this.#tickMs = parts.settings.raft.tickMs;
+    this.#persisted = parts.answers.confirmed;
+  }
+
+  /** Whether any put is open. */
+  get hasOpen(): boolean {
+    return this.#answers.hasOpen;
+  }
+
+  /** Whether a put of this key is open. */
+  isOpen(key: string): boolean {
+    return this.#answers.isOpen(key);
+  }
+
+  /** Records the arrival of a get or a put, because the request rate decides whether notices are needed. */
+  requestArrived(now: number): void {
+    this.#notices.requestArrived(now);
+  }
+
+  /** Records a put that this replica has appended to its log. */
+  proposed(proposal: Proposal): void {
+    this.#proposals.add(proposal);
+  }
+
+  /** Records that `entry` is committed, and returns the proposed puts that can therefore never commit. */
+  takeOverwritten(entry: Entry, now: number): RequestDatagram[] {
+    const { committed, overwritten } = this.#proposals.settle(entry);
+    if (committed !== undefined) this.#notices.putCommitted({ tookMs: now - committed.at });
+    return overwritten.map(({ request }) => request);
+  }
+
+  /** Records a put that the store has applied. */
+  applied(put: AppliedPut): void {
+    this.#answers.applied(put);
+  }
+
+  /**
+   * Responds as the leader to the open puts up to the applied index `through`. A leader that is out of touch first
+   * confirms that it still leads: if this process was paused, another replica may lead by now and have answered them.
+   */
+  respondThrough(through: number, now: number): void {
+    if (!this.hasOpen) return;
+    if (this.#leadership.isInTouch(now)) this.#respond(through, now);
+    else this.#leadership.confirm(now, (later) => this.#respond(through, later));
+  }
+
+  /** Merges the record in another replica's message, which Raft has already handled. */
+  hear(from: CourseAddress, report: AnsweredReport, now: number): void {
+    // Update the term first, so that the report counts for the new term.
+    this.#answers.follow(this.#node, now);
+    this.#answers.hear(from, report);
+  }
+
+  /** Marks the responses of an earlier tick as sent, so that they may be persisted. Call it on every tick. */
+  confirmSent(now: number): void {
+    if (this.#sending !== undefined) {
+      const mayBeUnsent = !this.#outbox.isEmpty || now - this.#sending.at < this.#tickMs;
+      if (mayBeUnsent) return;
+      this.#answers.confirmSent(this.#sending.answered);
+    }
+    this.#sending = { answered: this.#answers.answered, at: now };
+  }
+
+  /** Returns the record if it has changed since the last call. Persist it, so that a restart repeats no response. */
+  takeUnpersisted(): Answered | undefined {
+    const { confirmed } = this.#answers;
+    if (confirmed === this.#persisted) return undefined;
+    this.#persisted = confirmed;
+    return confirmed;
+  }
+
+  #respond(through: number, now: number): void {
+    const due = this.#answers.takeDue(through, now);
+    for (const { client, MID } of due) this.#outbox.respond(client, { type: "ok", MID });
+    if (due.length > 0) this.#notices.send({ responses: due.length }, now);
+  }
+}

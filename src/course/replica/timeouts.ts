@@ -1,0 +1,77 @@
+// Every timing rule that depends on the round trip (round-trip.ts). Each rule extends a value of settings.ts, which
+// suits a network without delay.
+import type { RoundTrip } from "./round-trip.ts";
+import type { ReplicaSettings } from "./settings.ts";
+
+/** A put that takes this much longer than a round trip to commit has probably needed a retry (`resendTicks`). */
+const retryMs = 25;
+
+/** The replica's timeouts for the current estimate of the round trip. */
+export class Timeouts {
+  readonly #settings: ReplicaSettings;
+  readonly #roundTrip: RoundTrip;
+
+  constructor(settings: ReplicaSettings, roundTrip: RoundTrip) {
+    this.#settings = settings;
+    this.#roundTrip = roundTrip;
+  }
+
+  /** The interval at which a follower pings a silent leader. */
+  get pingMs(): number {
+    return Math.max(this.#settings.askMs, this.#roundTrip.ms / 4);
+  }
+
+  /**
+   * How much longer than `searchTimeoutMs` a follower waits before an election. A ping takes two round trips if the
+   * leader must first confirm its leadership, and so does an earlier election: one for pre-votes, and one for votes.
+   */
+  get electionDelayMs(): number {
+    return 2.5 * this.#roundTrip.ms;
+  }
+
+  /**
+   * How long a replica gives way to a rival. A winner's first append arrives two round trips after its PreVote, and one
+   * after its RequestVote.
+   */
+  giveWayMs(request: "PreVote" | "RequestVote"): number {
+    const roundTrips = request === "PreVote" ? 2.5 : 1.5;
+    return roundTrips * this.#roundTrip.ms;
+  }
+
+  /** How long Raft waits for a response before it repeats a message: one and a half round trips, within limits. */
+  get resendTicks(): number {
+    const { raft, resendTicksMax } = this.#settings;
+    const ticks = Math.ceil(1.5 * (this.#roundTrip.shortestMs / raft.tickMs));
+    return Math.max(raft.resendTicks, Math.min(ticks, resendTicksMax));
+  }
+
+  /**
+   * The fraction of ticks that Raft receives, so that its election timeout lasts at least three round trips. After half
+   * of that timeout, a leader stops sending entries to a follower that is silent.
+   */
+  get raftPace(): number {
+    const { electionTimeoutTicks, tickMs } = this.#settings.raft;
+    const neededTicks = 3 * (this.#roundTrip.ms / tickMs);
+    return electionTimeoutTicks / Math.max(electionTimeoutTicks, neededTicks);
+  }
+
+  /** How long a request waits for a leader. Three round trips are enough for a ping or a read index with a retry. */
+  get handOverMs(): number {
+    return this.#settings.handOverMs + 3 * this.#roundTrip.ms;
+  }
+
+  /**
+   * How long a leader assumes that it has no successor after a majority followed it: its lease, plus a round trip. A
+   * successor needs three round trips after the lease to be elected and to commit.
+   */
+  get inTouchMs(): number {
+    const { leaseTicks, tickMs, clockDriftMax } = this.#settings.raft;
+    const leaseMs = leaseTicks * tickMs * (1 - clockDriftMax);
+    return leaseMs + this.#roundTrip.ms;
+  }
+
+  /** A put that takes longer to commit suggests that a message was lost. */
+  get slowPutMs(): number {
+    return this.#roundTrip.ms + retryMs;
+  }
+}
