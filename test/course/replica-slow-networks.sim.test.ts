@@ -62,6 +62,15 @@ test("messages that are held back do not slow down the retries of the course rep
     assert.ok(Number(runSafely(config, seed).statistics.endToEndLatency.median) < 60, replay(seed));
 });
 
+test("messages that are held back do not slow down the failover of the course replica", () => {
+  const events = [{ type: "kill_leader", time: 5.05 }];
+  const config = generatedConfig("failover", { ...workload, events, faults: { reorder: 0.3, reorder_ms: 5_000 } });
+  for (const seed of chosenSeeds(4)) {
+    const outageMs = longestOutageMs(runSafely(config, seed));
+    assert.ok(outageMs < 4_000, `no request succeeded for ${outageMs} ms\n${replay(seed)}`);
+  }
+});
+
 test("a restarted course leader remembers the responses that no follower has heard of", () => {
   const events = [3, 6].flatMap((time) => [
     { type: "kill", replica: "leader", time },
@@ -79,6 +88,13 @@ function runSafely(config: CourseConfig, seed: string): RunResult {
     assert.ok(check?.passed, `${name}: ${check?.detail}\n${replay(seed)}`);
   }
   return result;
+}
+
+/** The longest time between two successful requests, or Infinity if the last request did not succeed. */
+function longestOutageMs({ operations }: RunResult): number {
+  if (operations.at(-1)?.outcome !== "ok") return Number.POSITIVE_INFINITY;
+  const completions = operations.flatMap(({ completedAt }) => completedAt ?? []).sort((a, b) => a - b);
+  return Math.max(...completions.map((at, index) => at - (completions[index - 1] ?? at)));
 }
 
 function replay(seed: string): string {

@@ -4,22 +4,22 @@ import { test } from "node:test";
 import { RoundTrip } from "./round-trip.ts";
 
 test("RoundTrip learns from the first message, and follows the delay in both directions", () => {
-  assert.equal(estimate([]).ms, 0);
-  assert.equal(estimate([200]).ms, 400);
-  assert.equal(estimate([...Array(20).fill(1), ...Array(6).fill(200)]).ms, 400);
-  assert.equal(estimate([...Array(20).fill(200), ...Array(13).fill(1)]).ms, 2);
+  assert.equal(estimate([]).upperQuartileMs, 0);
+  assert.equal(estimate([200]).upperQuartileMs, 400);
+  assert.equal(estimate([...Array(20).fill(1), ...Array(6).fill(200)]).upperQuartileMs, 400);
+  assert.equal(estimate([...Array(20).fill(200), ...Array(13).fill(1)]).upperQuartileMs, 2);
 });
 
 test("RoundTrip ignores the backlog after a pause", () => {
   const roundTrip = estimate([1, 1, 1]);
   for (let clock = 1_000; clock < 9_000; clock += 100) roundTrip.observe({ clock, raft: undefined }, 9_000);
   roundTrip.observe({ clock: 9_099, raft: undefined }, 9_100);
-  assert.equal(roundTrip.ms, 2);
+  assert.equal(roundTrip.upperQuartileMs, 2);
 });
 
 test("RoundTrip is bounded, whatever the sender's clock says", () => {
-  assert.equal(estimate([60_000]).ms, 5_000);
-  assert.equal(estimate([-60_000]).ms, 0);
+  assert.equal(estimate([60_000]).upperQuartileMs, 5_000);
+  assert.equal(estimate([-60_000]).upperQuartileMs, 0);
 });
 
 /** Observes one message every 100 ms. */

@@ -22,16 +22,16 @@ const roundTripMsMax = 5_000;
 export class RoundTrip {
   readonly #samplesMs: number[] = [];
   #sampledAt = Number.NEGATIVE_INFINITY;
-  #ms = 0;
+  #upperQuartileMs = 0;
 
   /** The upper quartile of the samples, which allows for jitter but ignores outliers. 0 before any message. */
-  get ms(): number {
-    return this.#ms;
+  get upperQuartileMs(): number {
+    return this.#upperQuartileMs;
   }
 
-  /** The shortest recent round trip. After it, a retry can overtake a message that is held back. */
+  /** The shortest recent round trip. It ignores messages that were held back, and falls as soon as the delay does. */
   get shortestMs(): number {
-    return Math.min(this.#ms, ...this.#samplesMs);
+    return Math.min(this.#upperQuartileMs, ...this.#samplesMs);
   }
 
   /**
@@ -45,7 +45,7 @@ export class RoundTrip {
     const sampleMs = Math.max(0, echoesOwnClock ? now - raft.sentAt : 2 * (now - clock));
     const sorted = this.#samplesMs.toSorted((a, b) => a - b);
     const upperQuartile = sorted[Math.floor(0.75 * (sorted.length - 1))];
-    this.#ms = Math.min(upperQuartile ?? sampleMs, roundTripMsMax);
+    this.#upperQuartileMs = Math.min(upperQuartile ?? sampleMs, roundTripMsMax);
     this.#samplesMs.push(sampleMs);
     if (this.#samplesMs.length > samplesMax) this.#samplesMs.shift();
   }

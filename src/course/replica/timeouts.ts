@@ -1,5 +1,9 @@
 // Every timing rule that depends on the round trip (round-trip.ts). Each rule extends a value of settings.ts, which
 // suits a network without delay.
+//
+// A timer that triggers an action, such as a retry or an election, uses the shortest recent round trip. Acting too early
+// costs only messages, whereas waiting for the slowest messages would delay every failover. A rule that judges a
+// response as late uses the upper quartile, so that ordinary jitter doesn't count.
 import type { RoundTrip } from "./round-trip.ts";
 import type { ReplicaSettings } from "./settings.ts";
 
@@ -18,7 +22,7 @@ export class Timeouts {
 
   /** The interval at which a follower pings a silent leader. */
   get pingMs(): number {
-    return Math.max(this.#settings.askMs, this.#roundTrip.ms / 4);
+    return Math.max(this.#settings.askMs, this.#roundTrip.shortestMs / 4);
   }
 
   /**
@@ -26,7 +30,7 @@ export class Timeouts {
    * leader must first confirm its leadership, and so does an earlier election: one for pre-votes, and one for votes.
    */
   get electionDelayMs(): number {
-    return 2.5 * this.#roundTrip.ms;
+    return 2.5 * this.#roundTrip.shortestMs;
   }
 
   /**
@@ -35,7 +39,7 @@ export class Timeouts {
    */
   giveWayMs(request: "PreVote" | "RequestVote"): number {
     const roundTrips = request === "PreVote" ? 2.5 : 1.5;
-    return roundTrips * this.#roundTrip.ms;
+    return roundTrips * this.#roundTrip.shortestMs;
   }
 
   /** How long Raft waits for a response before it repeats a message: one and a half round trips, within limits. */
@@ -51,27 +55,28 @@ export class Timeouts {
    */
   get raftPace(): number {
     const { electionTimeoutTicks, tickMs } = this.#settings.raft;
-    const neededTicks = 3 * (this.#roundTrip.ms / tickMs);
+    const neededTicks = 3 * (this.#roundTrip.shortestMs / tickMs);
     return electionTimeoutTicks / Math.max(electionTimeoutTicks, neededTicks);
   }
 
   /** How long a request waits for a leader. Three round trips are enough for a ping or a read index with a retry. */
   get handOverMs(): number {
-    return this.#settings.handOverMs + 3 * this.#roundTrip.ms;
+    return this.#settings.handOverMs + 3 * this.#roundTrip.shortestMs;
   }
 
   /**
    * How long a leader assumes that it has no successor after a majority followed it: its lease, plus a round trip. A
-   * successor needs three round trips after the lease to be elected and to commit.
+   * successor needs three round trips after the lease to be elected and to commit, so it is unlikely to have responded
+   * to a client by then.
    */
   get inTouchMs(): number {
     const { leaseTicks, tickMs, clockDriftMax } = this.#settings.raft;
     const leaseMs = leaseTicks * tickMs * (1 - clockDriftMax);
-    return leaseMs + this.#roundTrip.ms;
+    return leaseMs + this.#roundTrip.upperQuartileMs;
   }
 
   /** A put that takes longer to commit suggests that a message was lost. */
   get slowPutMs(): number {
-    return this.#roundTrip.ms + retryMs;
+    return this.#roundTrip.upperQuartileMs + retryMs;
   }
 }
