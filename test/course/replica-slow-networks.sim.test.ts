@@ -71,6 +71,16 @@ test("messages that are held back do not slow down the failover of the course re
   }
 });
 
+test("a course leader that is paused again and again returns no outdated value", () => {
+  // Each pause lasts 1.2 s, and the leader runs for 10 ms in between.
+  const events = Array.from({ length: 12 }, (_, at) => [
+    { type: "pause", replica: "leader", time: (80 + 121 * at) / 100 },
+    { type: "resume", time: (200 + 121 * at) / 100 },
+  ]).flat();
+  const settings = { replicas: 3, lifetime: 16, requests: 240, mix: 0.6, faults: { delay_ms: 10 }, events };
+  for (const seed of chosenSeeds(8)) runSafely(generatedConfig("pauses", settings), seed);
+});
+
 test("a restarted course leader remembers the responses that no follower has heard of", () => {
   const events = [3, 6].flatMap((time) => [
     { type: "kill", replica: "leader", time },

@@ -161,7 +161,7 @@ export class CourseReplica {
   #receivePeer(message: CoursePeerMessage, now: number): void {
     const { from, raft, answered } = message;
     this.#peers.heardFrom(from);
-    this.#roundTrip.observe(message, now);
+    this.#roundTrip.observe(message, now, { isLeader: this.#node.role === "leader" });
     this.#elections.endQuietPeriod(now);
     if (raft !== undefined) this.#elections.step(raft, now);
     if (this.#leadership.isNewlyElected) this.#beginToLead(now);

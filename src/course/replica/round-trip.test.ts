@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RoundTrip } from "./round-trip.ts";
 
+const follower = { isLeader: false };
+
 test("RoundTrip learns from the first message, and follows the delay in both directions", () => {
   assert.equal(estimate([]).upperQuartileMs, 0);
   assert.equal(estimate([200]).upperQuartileMs, 400);
@@ -12,8 +14,8 @@ test("RoundTrip learns from the first message, and follows the delay in both dir
 
 test("RoundTrip ignores the backlog after a pause", () => {
   const roundTrip = estimate([1, 1, 1]);
-  for (let clock = 1_000; clock < 9_000; clock += 100) roundTrip.observe({ clock, raft: undefined }, 9_000);
-  roundTrip.observe({ clock: 9_099, raft: undefined }, 9_100);
+  for (let clock = 1_000; clock < 9_000; clock += 100) roundTrip.observe({ clock, raft: undefined }, 9_000, follower);
+  roundTrip.observe({ clock: 9_099, raft: undefined }, 9_100, follower);
   assert.equal(roundTrip.upperQuartileMs, 2);
 });
 
@@ -25,6 +27,7 @@ test("RoundTrip is bounded, whatever the sender's clock says", () => {
 /** Observes one message every 100 ms. */
 function estimate(delaysMs: readonly number[]): RoundTrip {
   const roundTrip = new RoundTrip();
-  for (const [at, ms] of delaysMs.entries()) roundTrip.observe({ clock: 100 * at - ms, raft: undefined }, 100 * at);
+  for (const [at, ms] of delaysMs.entries())
+    roundTrip.observe({ clock: 100 * at - ms, raft: undefined }, 100 * at, follower);
   return roundTrip;
 }

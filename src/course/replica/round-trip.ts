@@ -1,9 +1,12 @@
 // An estimate of the round trip between replicas, by which the replica extends its timeouts (timeouts.ts). It includes
 // the time that processes wait for a CPU. Raft's safety doesn't depend on the estimate.
 //
-// A leader times the responses to its appends. Followers get no regular responses, so every message also carries the
-// time at which it was sent. All replicas share the clock of the simulator's machine, so even the first message of the
-// first election shows the delay.
+// Every message carries the time at which it was sent, and a sample is twice a message's delay. All replicas share the
+// clock of the simulator's machine, so even the first message of the first election shows the delay.
+//
+// A leader uses only the delays of its own appends, which the followers' responses reveal. The messages that it receives
+// are also delayed by its own pauses. Counting those would make a paused leader believe in a slow network, while the
+// followers see a fast one and elect a successor.
 import type { CoursePeerMessage } from "./peer-messages.ts";
 
 /** The number of recent samples that the estimate is based on. */
@@ -17,6 +20,8 @@ const burstMs = 20;
 
 /** Bounds all timeouts, in case the only samples so far come from a long pause. */
 const roundTripMsMax = 5_000;
+
+type Timed = Pick<CoursePeerMessage, "clock" | "raft">;
 
 /** The recent round trips to other replicas. */
 export class RoundTrip {
@@ -38,15 +43,26 @@ export class RoundTrip {
    * Records the arrival of a message. Except for the first, a sample counts only once the next one is taken, so that a
    * late message can't make itself look punctual.
    */
-  observe({ clock, raft }: Pick<CoursePeerMessage, "clock" | "raft">, now: number): void {
-    if (clock === undefined || now - this.#sampledAt < burstMs) return;
+  observe(message: Timed, now: number, { isLeader }: { readonly isLeader: boolean }): void {
+    const delayMs = isLeader ? delayOfAcknowledgedAppend(message) : delayOf(message, now);
+    if (delayMs === undefined || now - this.#sampledAt < burstMs) return;
     this.#sampledAt = now;
-    const echoesOwnClock = raft?.type === "AppendEntriesResponse" && raft.success;
-    const sampleMs = Math.max(0, echoesOwnClock ? now - raft.sentAt : 2 * (now - clock));
+    const sampleMs = Math.max(0, 2 * delayMs);
     const sorted = this.#samplesMs.toSorted((a, b) => a - b);
     const upperQuartile = sorted[Math.floor(0.75 * (sorted.length - 1))];
     this.#upperQuartileMs = Math.min(upperQuartile ?? sampleMs, roundTripMsMax);
     this.#samplesMs.push(sampleMs);
     if (this.#samplesMs.length > samplesMax) this.#samplesMs.shift();
   }
+}
+
+/** Returns undefined for a message from an older release, which has no `clock`. */
+function delayOf({ clock }: Timed, now: number): number | undefined {
+  return clock === undefined ? undefined : now - clock;
+}
+
+/** The time from sending an append until the follower handled it. Returns undefined for any other message. */
+function delayOfAcknowledgedAppend({ clock, raft }: Timed): number | undefined {
+  if (clock === undefined || raft?.type !== "AppendEntriesResponse" || !raft.success) return undefined;
+  return clock - raft.sentAt;
 }
