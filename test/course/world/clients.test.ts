@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { replicaIds } from "../../../src/course/protocol.ts";
-import { other, started } from "./play.ts";
+import { other, Play, started } from "./play.ts";
 
 test("a course client sends its first request to a random live replica, with an unknown leader", () => {
   const play = started({ requests: 1 });
@@ -19,6 +19,30 @@ test("a course client sends its next request to the leader named in the last res
   const next = play.nextRequestOf(first.src);
   assert.equal(next.leader, "0003");
   assert.equal(next.dst, "0003");
+});
+
+test("a request's latency begins when the host sends it", () => {
+  const play = started({ requests: 1 });
+  const dueAt = play.world.nextDeadline();
+  play.world.advance(dueAt);
+  const [effect] = play.world.takeEffects();
+  assert.ok(effect?.type === "request");
+  effect.onSend?.(dueAt + 2);
+  play.now = dueAt + 3;
+  play.answer(effect.message, { type: "ok" });
+  const { hopLatency, endToEndLatency } = play.statistics();
+  assert.deepEqual([hopLatency.median, endToEndLatency.median], [1, 1]);
+});
+
+test("a request's latency includes its wait for a replica's hello", () => {
+  const play = new Play({ requests: 1 }, { strict: false });
+  play.advance(6000);
+  for (const id of replicaIds(5)) play.world.fleet.markReady(id);
+  const [effect] = play.world.takeEffects();
+  assert.ok(effect?.type === "request");
+  effect.onSend?.(play.now);
+  play.answer(effect.message, { type: "ok" });
+  assert.equal(play.statistics().hopLatency.median, 1000);
 });
 
 test("a course client follows a redirect immediately, with a new MID", () => {

@@ -7,7 +7,7 @@ import { Prng } from "../../../base/index.ts";
 import type { RunEvent, TraceEvent, VerdictEvent } from "../../../lab/trace/index.ts";
 import type { LogRole } from "../../log/index.ts";
 import { type CourseAddress, parseDatagram } from "../../protocol.ts";
-import type { Effect, HostedMachine } from "../world/effects.ts";
+import type { Effect, HostedMachine, RequestEffect } from "../world/effects.ts";
 import type { HostedWorld, WorldObservers } from "../world/hosted-world.ts";
 import { ArrivalQueue } from "./arrivals.ts";
 import type { Channel, ChannelListener } from "./channel.ts";
@@ -50,6 +50,7 @@ export interface ProcessHostOptions {
 interface Datagram {
   readonly bytes: Buffer;
   readonly port: number | undefined;
+  readonly arrivedAt: number;
 }
 
 /** A slower exit gets a warning, because the original simulator stalls meanwhile. */
@@ -69,6 +70,8 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   readonly #marker: string;
   #machine: HostedMachine<Buffer>;
   #startedAt = performance.now();
+  /** The time of the latest input to the machine. */
+  #machineTime = 0;
   #timer: NodeJS.Timeout | undefined;
   /** The deadline of the current timer. */
   #timerDue = Number.POSITIVE_INFINITY;
@@ -130,6 +133,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     await Promise.all(this.#terminations);
     killMarked(this.#marker);
     for (const replica of this.#replicas.values()) replica.close();
+    this.#recorder.flush();
     await this.#cleanUpDirectory();
   }
 
@@ -195,7 +199,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
       listener: {
         output: (stream, text) => this.#recorder.output({ replica: id, stream, text, at: this.now() }),
         died: (how) => {
-          this.#machine.exited(id, how, this.now());
+          this.#machine.exited(id, how, this.#advanceClock(this.now()));
           this.#runEffects();
         },
       },
@@ -205,7 +209,7 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
   async #openChannel(id: CourseAddress): Promise<Channel> {
     const { seed, lines } = this.#options;
     const listener: ChannelListener = {
-      datagram: (bytes, port) => this.#enqueue(id, { bytes, port }),
+      datagram: (bytes, port) => this.#enqueue(id, { bytes, port, arrivedAt: this.now() }),
       sendFailed: (error, bytes) => this.#reportFailedSend(id, { error, bytes }),
     };
     if (lines !== undefined) return new PipeChannel(lines.greeting(id), listener);
@@ -225,8 +229,8 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     this.#arrivals.add(from, datagram);
   }
 
-  #receive(from: CourseAddress, { bytes, port }: Datagram): void {
-    const now = this.now();
+  #receive(from: CourseAddress, { bytes, port, arrivedAt }: Datagram): void {
+    const now = this.#advanceClock(arrivedAt);
     const text = utf8Text(bytes);
     const { lines } = this.#options;
     if (bytes.length > PIPE_BYTES_MAX) {
@@ -251,6 +255,12 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     this.#runEffects();
   }
 
+  /** Returns the time of an input. It never decreases, although datagrams are not handled in order of arrival. */
+  #advanceClock(at: number): number {
+    this.#machineTime = Math.max(this.#machineTime, at);
+    return this.#machineTime;
+  }
+
   /** Runs the world's effects and sets the timer for its next deadline. */
   #runEffects(): void {
     for (const effect of this.world.fleet.takeEffects()) this.#apply(effect);
@@ -264,18 +274,17 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
 
   #wake(): void {
     this.#timerDue = Number.POSITIVE_INFINITY;
-    this.#machine.advance(this.now());
+    this.#machine.advance(this.#advanceClock(this.now()));
     this.#runEffects();
   }
 
   #apply(effect: Effect<Buffer>): void {
-    const { lines } = this.#options;
     switch (effect.type) {
       case "deliver":
         this.#onDelivery.get(effect.packet)?.();
         return this.#replicas.get(effect.to)?.send(effect.packet);
       case "request":
-        return this.#replicas.get(effect.to)?.send(lines?.encode(effect.message) ?? JSON.stringify(effect.message));
+        return this.#sendRequest(effect);
       case "kill":
         return this.#terminate(effect.replica);
       case "pause":
@@ -289,6 +298,12 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
       case "finish":
         return this.#finish();
     }
+  }
+
+  #sendRequest({ to, message, onSend }: RequestEffect): void {
+    const text = this.#options.lines?.encode(message) ?? JSON.stringify(message);
+    onSend?.(this.now());
+    this.#replicas.get(to)?.send(text);
   }
 
   #reportFailedSend(replica: CourseAddress, { error, bytes }: { error: Error; bytes: number }): void {

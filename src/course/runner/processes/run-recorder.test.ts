@@ -40,6 +40,22 @@ test("RunRecorder does not trace replica output during the post-run probes", () 
   );
 });
 
+test("RunRecorder traces a state line that preceded a kill, but none between the kill and a restart", () => {
+  const printTerm = (recorder: RunRecorder, term: number) =>
+    recorder.output({ replica, stream: "stdout", text: `{"keelson": "state", "term": ${term}}\n`, at: term });
+  const events = record((recorder) => {
+    printTerm(recorder, 1);
+    recorder.event({ type: "kill", at: 2, replica });
+    printTerm(recorder, 3);
+    recorder.event({ type: "restart", at: 4, replica });
+    printTerm(recorder, 5);
+  });
+  assert.deepEqual(
+    events.slice(1, -1).map(({ type, at }) => `${type} ${at}`),
+    ["state 1", "kill 2", "restart 4", "state 5"],
+  );
+});
+
 /** Runs `play` and returns the traced events. Asserts that the trace file and the diagnosis got the same events. */
 function record(play: (recorder: RunRecorder) => void): TraceEvent[] {
   const directory = temporaryDirectory();

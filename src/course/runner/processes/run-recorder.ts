@@ -1,4 +1,5 @@
-// The recorder of a run, which writes the merged log and the trace to the run's directory.
+// The recorder of a run, which writes the merged log and the trace to the run's directory. Messages and
+// output are recorded a little later (backlog.ts), but in their original order and with their original times.
 import { rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
 import { verdictText } from "../../../lab/analysis/index.ts";
@@ -13,6 +14,7 @@ import {
   TraceFile,
 } from "../../log/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
+import { Backlog } from "./backlog.ts";
 import type { LineProtocol } from "./line-protocol.ts";
 import { StderrTraceFilter } from "./stderr-trace-filter.ts";
 
@@ -33,6 +35,9 @@ export class RunRecorder {
   readonly #roleOf: (replica: CourseAddress) => LogRole;
   /** Replicas that print their own state. The trace omits the roles that the runner infers for them. */
   readonly #selfReporting = new Set<string>();
+  /** Replicas whose kill or crash is in the trace, and that have not been restarted. */
+  readonly #stopped = new Set<string>();
+  readonly #backlog = new Backlog();
   #isProbing = false;
 
   /**
@@ -81,20 +86,19 @@ export class RunRecorder {
 
   /** Records a non-message event, such as a crash or a partition, in the log and the trace. */
   event(event: TraceEvent): void {
-    if (event.type === "crash") {
-      this.#log.endOutput(event.replica, event.at);
-      this.#write(...this.#stderrFilterFor(event.replica).takeLast());
-    }
-    this.#notify(event);
-    if (event.type !== "state" || !this.#selfReporting.has(event.replica)) this.#write(event);
-    const logEvent = logEventOf(this.#lines?.translateEvent(event) ?? event);
-    if (logEvent !== undefined) this.#log.event(logEvent);
+    this.#backlog.add(() => this.#recordEvent(event));
+    // Any message can name a new leader. Other events are rare, and observers need the output that preceded them.
+    if (event.type !== "state") this.flush();
   }
 
   /** Records a message or a client operation in the trace. */
   message(event: TraceEvent): void {
-    this.#notify(event);
-    this.#write(event);
+    // A message's translation depends on the protocol's current state, so it can't wait.
+    const translated = this.#translate(event);
+    this.#backlog.add(() => {
+      this.#notify(event);
+      this.#writeTranslated(event, translated);
+    });
   }
 
   /** Records a replica's output. State lines go to the trace instead of the logs. */
@@ -109,30 +113,58 @@ export class RunRecorder {
     text: string;
     at: number;
   }): void {
-    this.#log.output({ replica, role: this.#roleOf(replica), stream, text, at });
+    const role = this.#roleOf(replica);
+    this.#backlog.add(() => this.#log.output({ replica, role, stream, text, at }));
+  }
+
+  /** Passes everything that has been recorded so far to `notify` and `traced`. */
+  flush(): void {
+    this.#backlog.flush();
   }
 
   /**
    * Stops tracing replica output, because output during the probes must not affect the diagnosis. Logging continues.
    */
   beginProbes(): void {
+    this.flush();
     this.#isProbing = true;
   }
 
   /** Flushes the output, ends the trace with the verdict if there is one, and closes the files. */
   close(verdict: VerdictEvent | undefined): void {
+    this.flush();
     if (verdict !== undefined) this.#log.event({ type: "verdict", at: verdict.at, text: verdictText(verdict) });
     // Closing the log can still put a replica's unfinished line into the trace.
     this.#log.close();
     if (verdict !== undefined) this.message(verdict);
+    this.flush();
     this.#trace.close();
   }
 
-  #write(...events: readonly TraceEvent[]): void {
-    for (const event of events) {
-      const written = this.#trace.write(this.#truncateBody(this.#lines?.translateEvent(event) ?? event));
-      this.#traced(this.#lines === undefined ? written : this.#truncateBody(event));
+  #recordEvent(event: TraceEvent): void {
+    if (event.type === "kill" || event.type === "crash") this.#stopped.add(event.replica);
+    if (event.type === "restart") this.#stopped.delete(event.replica);
+    if (event.type === "crash") {
+      this.#log.endOutput(event.replica, event.at);
+      this.#write(...this.#stderrFilterFor(event.replica).takeLast());
     }
+    this.#notify(event);
+    if (event.type !== "state" || !this.#selfReporting.has(event.replica)) this.#write(event);
+    const logEvent = logEventOf(this.#translate(event));
+    if (logEvent !== undefined) this.#log.event(logEvent);
+  }
+
+  #write(...events: readonly TraceEvent[]): void {
+    for (const event of events) this.#writeTranslated(event, this.#translate(event));
+  }
+
+  #writeTranslated(event: TraceEvent, translated: TraceEvent): void {
+    const written = this.#trace.write(this.#truncateBody(translated));
+    this.#traced(this.#lines === undefined ? written : this.#truncateBody(event));
+  }
+
+  #translate(event: TraceEvent): TraceEvent {
+    return this.#lines?.translateEvent(event) ?? event;
   }
 
   #truncateBody(event: TraceEvent): TraceEvent {
@@ -168,7 +200,7 @@ export class RunRecorder {
       return false;
     }
     // This line was printed before the replica died. Tracing it now would contradict the kill.
-    if (this.#roleOf(replica) === "dead") return true;
+    if (this.#stopped.has(replica)) return true;
     if (line.event.type === "state") this.#selfReporting.add(replica);
     this.#notify(line.event);
     this.#write(line.event);

@@ -1,6 +1,7 @@
 // Connects clients to replicas: delivers requests, traces both directions, and validates responses.
 import type { TraceEvent } from "../../../lab/trace/index.ts";
 import type { AnswerDatagram, CourseAddress, RequestDatagram } from "../../protocol.ts";
+import type { RequestEffect } from "./effects.ts";
 import type { Fleet } from "./fleet.ts";
 import type { MessageNumbers } from "./network.ts";
 import type { Counts } from "./statistics.ts";
@@ -25,12 +26,19 @@ interface KnownAttempt {
   readonly state: AttemptState;
 }
 
-/** Delivers a request to the replica that it addresses. */
-export function sendRequest<Packet>(link: ClientLink<Packet>, message: RequestDatagram, now: number): void {
+/** Delivers a request to the replica that it addresses. See RequestEffect for `onSend`. */
+export function sendRequest<Packet>(
+  link: ClientLink<Packet>,
+  message: RequestDatagram,
+  now: number,
+  onSend?: RequestEffect["onSend"],
+): void {
   const { fleet, counts, numbers, observeMessage } = link;
   const { src: from, dst: to } = message;
   const trace = { at: now, id: numbers.next(), from, to, message: message.type };
-  const lost = fleet.deliver({ type: "request", to, message }, { from, to, now });
+  // A request for a replica that is still starting waits for its hello, and that wait is part of the latency.
+  const effect: RequestEffect = { type: "request", to, message, onSend: fleet.isListening(to) ? onSend : undefined };
+  const lost = fleet.deliver(effect, { from, to, now });
   if (lost === "overflow") counts.blockedMessages++;
   observeMessage?.({ ...trace, type: "send", bytes: JSON.stringify(message).length, body: { ...message } });
   observeMessage?.(lost === undefined ? { ...trace, type: "deliver" } : { ...trace, type: "drop", reason: lost });

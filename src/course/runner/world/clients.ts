@@ -34,6 +34,8 @@ interface Request {
   /** The value of a put, or the value that a completed get returned. */
   value: string | undefined;
   readonly invokedAt: number;
+  /** When the first attempt left the runner. */
+  firstSentAt: number;
   /** A separate random generator, so that this request's choices do not depend on other requests. */
   readonly random: Prng;
   attempts: number;
@@ -44,7 +46,7 @@ interface Request {
 /** One attempt at a request. Its MID is kept until the run ends, to detect late and duplicate responses. */
 interface Attempt {
   readonly request: Request;
-  readonly sentAt: number;
+  sentAt: number;
   state: AttemptState;
 }
 
@@ -82,6 +84,7 @@ export class Clients<Packet> {
       key: put?.key ?? key ?? "",
       value: put?.value,
       invokedAt: now,
+      firstSentAt: now,
       random: new Prng(`${seed}/request/${index}`),
       attempts: 0,
       completedAt: undefined,
@@ -161,13 +164,17 @@ export class Clients<Packet> {
     const to = leader === NO_LEADER ? randomReplica : leader;
     if (to === undefined) return;
     request.attempts++;
-    this.#attempts.set(MID, { request, sentAt: now, state: "waiting" });
+    const attempt: Attempt = { request, sentAt: now, state: "waiting" };
+    this.#attempts.set(MID, attempt);
     const envelope = { src: client, dst: to, leader };
     const message: RequestDatagram =
       type === "get"
         ? { ...envelope, type: "get", MID, key }
         : { ...envelope, type: "put", MID, key, value: request.value ?? "" };
-    sendRequest(this.#deps, message, now);
+    sendRequest(this.#deps, message, now, (sentAt) => {
+      attempt.sentAt = sentAt;
+      if (request.attempts === 1) request.firstSentAt = sentAt;
+    });
   }
 
   /** Returns the client's cached leader, or NO_LEADER. Clears the cache if that leader is down. */
@@ -185,7 +192,7 @@ export class Clients<Packet> {
     const { counts, observeMessage } = this.#deps;
     request.completedAt = now;
     request.answeredBy = from;
-    counts.endToEndLatenciesMs.push(now - request.invokedAt);
+    counts.endToEndLatenciesMs.push(now - request.firstSentAt);
     const { index: operation, client } = request;
     if (request.type === "put") {
       counts.acknowledgedPuts++;

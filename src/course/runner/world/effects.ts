@@ -30,10 +30,19 @@ export interface HostedMachine<Packet> {
   advance(now: number): void;
 }
 
+/** Sends a client's request. */
+export interface RequestEffect {
+  readonly type: "request";
+  readonly to: CourseAddress;
+  readonly message: RequestDatagram;
+  /** A host in real time calls this just before the send, so that the request's latency excludes the runner's work. */
+  readonly onSend?: ((now: number) => void) | undefined;
+}
+
 /** An action for the host to execute. `Packet` is the host's representation of a message, forwarded unchanged. */
 export type Effect<Packet> =
   | { readonly type: "deliver"; readonly to: CourseAddress; readonly packet: Packet }
-  | { readonly type: "request"; readonly to: CourseAddress; readonly message: RequestDatagram }
+  | RequestEffect
   | { readonly type: "kill" | "pause" | "resume" | "restart"; readonly replica: CourseAddress }
   /**
    * The state machine has finished. After the world finishes, the host runs any probes, terminates all replicas and

@@ -56,6 +56,11 @@ export class Fleet<Packet> {
     return this.isRunning(id) && this.#replicas.get(id)?.treatedAsDead === false;
   }
 
+  /** Whether the replica is running and has sent hello. */
+  isListening(id: CourseAddress): boolean {
+    return this.#replicas.get(id)?.lifecycle === "running";
+  }
+
   isPaused(id: CourseAddress): boolean {
     return this.#replicas.get(id)?.paused ?? false;
   }
@@ -74,7 +79,7 @@ export class Fleet<Packet> {
 
   /** Returns the running replicas that have sent hello. */
   listening(): CourseAddress[] {
-    return this.ids.filter((id) => this.#replicas.get(id)?.lifecycle === "running");
+    return this.ids.filter((id) => this.isListening(id));
   }
 
   /** Returns the replicas that were killed and have not been restarted. */
