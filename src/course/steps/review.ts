@@ -8,6 +8,7 @@
 // shows that the replicas follow the step's rule.
 import type { Steps } from "../../base/index.ts";
 import {
+  AMBIGUITY_CAVEAT,
   type Evidence,
   examineStepTrace,
   type MistakeKind,
@@ -25,12 +26,15 @@ import { type Step, withholdsAdvice } from "./step.ts";
 /** The steps up to this one let a leader answer from its own map, without a log. */
 const LAST_STEP_WITHOUT_LOG = "store";
 
-const GUESS_CAVEAT = "That is a guess, because the tester cannot reliably interpret your message types and fields.";
-
 const NO_REPLIES_ADVICE =
   "Your replicas already start elections. Log every incoming message, to check that a vote request reaches its " +
   "handler, and that the handler sends a reply. In the course's protocol, each datagram is one complete message, " +
   "and need not end with a newline.";
+
+const SELF_NAMING_ADVICE =
+  "Your election appears to work. " +
+  `In the course's protocol, the "leader" field of every message must be FFFF or the ID of the replica that the ` +
+  "sender follows. This also applies to replies.";
 
 const SETUP_ELECTION_ADVICE = `An election appears to have failed; the steps \`elect\` and \`re-elect\` test elections. ${reElect.advice}`;
 
@@ -48,7 +52,7 @@ export function* reviewAttempt(step: Step, attempt: Attempt, trace: readonly Tra
 
 function applyEvidence(step: Step, original: Attempt, evidence: StepEvidence): Attempt {
   const { election, earlyAnswer, wrongGet } = evidence;
-  const uncertainNotes = election?.isCertain === false ? [`${election.text} ${GUESS_CAVEAT}`] : [];
+  const uncertainNotes = election?.isCertain === false ? [`${election.text} ${AMBIGUITY_CAVEAT}`] : [];
   const attempt = withCrash(step, { ...original, notes: [...original.notes, ...uncertainNotes] }, evidence);
   const breach = [election, ...(needsLog(step) ? [earlyAnswer, wrongGet] : [])].find((each) => each?.isCertain);
   if (withholdsAdvice(step, attempt)) return breach === undefined ? attempt : withProvenFailure(breach, attempt);
@@ -58,6 +62,8 @@ function applyEvidence(step: Step, original: Attempt, evidence: StepEvidence): A
   }
   if (attempt.outcome === "stuck" && evidence.noReplies !== undefined)
     return { ...attempt, proof: evidence.noReplies.text, otherAdvice: NO_REPLIES_ADVICE };
+  if (disagreesOnLeaderField(step, attempt) && evidence.selfNaming !== undefined)
+    return { ...attempt, proof: evidence.selfNaming.text, otherAdvice: SELF_NAMING_ADVICE };
   if (lacksLeaderInSetup(attempt, evidence)) return { ...attempt, otherAdvice: SETUP_ELECTION_ADVICE };
   const counterEvidence = failedAfterSetup(attempt) ? findCounterEvidence(step, attempt, evidence) : undefined;
   if (counterEvidence === undefined) return attempt;
@@ -67,6 +73,11 @@ function applyEvidence(step: Step, original: Attempt, evidence: StepEvidence): A
   const subject = counterEvidence.reliesOnGuessedFields ? "If the guess is right, a violation" : "A violation";
   const otherAdvice = [`${subject} of this step's rule would not explain this trace.`, ...possibleCauses].join("\n");
   return { ...attempt, proof: counterEvidence.text, otherAdvice };
+}
+
+/** Whether the attempt timed out because the replicas named different leaders. Maelstrom's nodes name none. */
+function disagreesOnLeaderField({ protocol }: Step, { observed = "" }: Attempt): boolean {
+  return protocol !== "maelstrom" && observed.startsWith(NO_AGREED_LEADER);
 }
 
 /** Whether the setup timed out while it waited for a leader, or for a request that had no leader to serve it. */

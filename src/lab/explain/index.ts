@@ -1,6 +1,7 @@
 // Explains a trace in English. `Recording` indexes the events of a whole run, and the other modules use it to describe
 // what happened and why.
 export { changesAt } from "./changes.ts";
+export { AMBIGUITY_CAVEAT } from "./course/ambiguous-messages.ts";
 export type { BusyMachine } from "./course/busy-machine.ts";
 export type { Cause, Diagnosis } from "./course/diagnosis.ts";
 export { Exceptions } from "./course/exceptions.ts";

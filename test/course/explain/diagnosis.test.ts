@@ -206,9 +206,9 @@ test("the no-step-down diagnosis omits the term if the leader's AppendEntries re
     });
     run.peer(4.001, "0000", "0001", { type: "RequestVoteResponse", more: { term, voteGranted: true } });
     for (const at of [5, 6]) for (const to of OTHERS) run.peer(at, "0000", to, { more: { term: null } });
-    const diagnosis = diagnosisOf(run);
-    assert.deepEqual(kindsOf(diagnosis), ["no-step-down"]);
-    assert.match(diagnosis.causes[0]?.proof ?? "", /granted its vote\. 0000 still sent AppendEntries at 6\.000 s\.$/);
+    const diagnosis = diagnosisOf(run, "unanswered puts");
+    assert.deepEqual(kindsOf(diagnosis), ["no-step-down?"]);
+    assert.match(diagnosis.causes[0]?.proof ?? "", /granted its vote\. 0000 still sent AppendEntries at 6\.000 s\./);
   }
 });
 

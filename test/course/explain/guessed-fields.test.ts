@@ -94,16 +94,18 @@ for (const success of [true, false]) {
   });
 }
 
-test("a leader without a majority is a guess only if replies had to be read as rejections", () => {
-  const kinds = (rejecters: readonly string[]) => {
+test("a leader without a majority depends on a guessed field only if replies had to be read as rejections", () => {
+  const namesGuess = (rejecters: readonly string[]) => {
     const run = contested(SUPPORTED);
     const envelope = { leader: "FFFF", term: 2 };
     for (const to of OTHERS) run.peer(2, "0000", to, { ...envelope, type: "RequestVote" });
     for (const from of [...rejecters, "0004"])
       run.peer(2, from, "0000", { ...envelope, type: "RequestVoteReply", more: { supported: from === "0004" } });
-    return kindsOf(diagnosisOf(run.replicate(2.1, "0000", OTHERS, { term: 2 }), FAILED));
+    const diagnosis = diagnosisOf(run.replicate(2.1, "0000", OTHERS, { term: 2 }), FAILED);
+    assert.deepEqual(kindsOf(diagnosis), ["election-quorum?"]); // the votes are ambiguous in both cases
+    return CAVEAT.test(diagnosis.causes[0]?.text ?? "");
   };
-  assert.deepEqual([kinds(["0001"]), kinds([])], [["election-quorum?"], ["election-quorum"]]);
+  assert.deepEqual([namesGuess(["0001"]), namesGuess([])], [true, false]);
 });
 
 test("a double vote is a guess if the term's field was guessed", () => {

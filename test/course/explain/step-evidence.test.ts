@@ -1,9 +1,9 @@
-// Tests that a finding fails a step only if the messages are unambiguous.
+// Tests that a finding fails a step, or is a fact in the diagnosis of a run, only if the messages are unambiguous.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runAllSteps } from "../../../src/base/index.ts";
 import { examineStepTrace } from "../../../src/lab/explain/index.ts";
-import { led, Run, recorded } from "./events.ts";
+import { diagnosisOf, kindsOf, led, OTHERS, Run, recorded } from "./events.ts";
 
 const evidenceOf = (run: Run) => runAllSteps(examineStepTrace(recorded(run.events)));
 
@@ -21,8 +21,20 @@ for (const [first, second, isCertain] of [
       run.peer(1, "0002", candidate, { type: "RequestVoteReply", leader: "FFFF", more });
     }
     assert.equal(evidenceOf(run).election?.isCertain, isCertain);
+    assert.deepEqual(kindsOf(diagnosisOf(run, "unanswered puts")), [isCertain ? "double-vote" : "double-vote?"]);
   });
 }
+
+test("if vote requests always have term 0, a leader's new term does not prove that it skipped an election", () => {
+  const run = new Run()
+    .elect(3, "0000", OTHERS, { term: 0 })
+    .elect(4, "0000", OTHERS, { term: 0 })
+    .replicate(5, "0000", OTHERS, { term: 2 });
+  assert.equal(evidenceOf(run).election?.isCertain, false);
+  const [cause] = diagnosisOf(run, "unanswered puts").causes;
+  assert.equal(cause?.certainty, "guess");
+  assert.match(cause?.text ?? "", /for which it was not elected\..* That is a guess/);
+});
 
 for (const [value, isEarly] of [
   ["700001", true],

@@ -1,6 +1,7 @@
 // Tests the trace review of an attempt: a proven violation fails any step, and advice that does not apply is omitted.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { JsonObject } from "../../../src/course/protocol.ts";
 import { explanationLines } from "../../../src/course/report/index.ts";
 import { runEventOf } from "../../../src/course/runner/index.ts";
 import { assume, failAsStuck } from "../../../src/course/steps/attempt.ts";
@@ -174,3 +175,37 @@ for (const dialect of Object.keys(DIALECTS) as DialectName[]) {
     assert.doesNotMatch(failure(stepNamed("survive"), planted(dialect, "never-answers-puts")).text, /next:/);
   });
 }
+
+/** Correct replicas, except that `change` rewrites each message that they send. */
+function rewriting(dialect: DialectName, change: (message: JsonObject) => JsonObject): Replicas {
+  return () => {
+    const { makeReplica, ...options } = planted(dialect)();
+    return {
+      ...options,
+      makeReplica(replicaOptions) {
+        const replica = makeReplica(replicaOptions);
+        const takeMessages = replica.takeMessages.bind(replica);
+        replica.takeMessages = () => takeMessages().map((message) => change(message as JsonObject));
+        return replica;
+      },
+    };
+  };
+}
+
+test("if only the leader field of the replies is wrong, elect does not advise implementing elections", () => {
+  const namesSender = (message: JsonObject) =>
+    message["leader"] === "FFFF" ? message : { ...message, leader: String(message["src"]) };
+  const { text } = failure(stepNamed("elect"), rewriting("paper", namesSender));
+  assert.match(text, /put its own ID in the "leader" field\..* next: Your election appears to work/);
+  assert.doesNotMatch(text, /Add a term/);
+});
+
+test("the steps with idle replicas report the puts of their setup", () => {
+  // Only the responses to clients show the followers' leader, so the setup must send puts.
+  const hidesLeader = (message: JsonObject) =>
+    "MID" in message || message["leader"] === message["src"] ? message : { ...message, leader: "FFFF" };
+  for (const name of ["heartbeat", "follower-timer"]) {
+    const { attempts, report } = runStep(stepNamed(name), rewriting("paper", hidesLeader), { seed: 1 });
+    assert.match(attempts[0]?.staged[0] ?? "", /^Clients sent \d+ puts? while they waited for a leader/, report);
+  }
+});

@@ -1,5 +1,5 @@
 // The first steps, which need no log: the protocol, timers and elections.
-import { durationText, listText } from "../../../lab/explain/index.ts";
+import { count, durationText, listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { assume, failAsStuck, failAsWrong, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
@@ -67,6 +67,7 @@ export const heartbeat: Step = {
   stricter: "The grader's clients send requests constantly, which wakes up even a replica whose timers don't work.",
   *run(cluster) {
     let { leader } = yield* startElected(cluster);
+    describePolls(cluster);
     cluster.describe("A leader was elected, and then no client sent a request.");
     cluster.beginTest();
     const tenures: string[] = [];
@@ -80,6 +81,7 @@ export const heartbeat: Step = {
       if (!isDeposed())
         return yield* requireTimers(cluster, `The idle leader ${shortfall} in ${durationText(IDLE_MS)}.`);
       tenures.push(shortfall);
+      cluster.describe(`An election interrupted ${leader}, so clients sent puts until there was a leader again.`);
       leader = yield* awaitLeader(cluster);
     }
     failAsStuck(
@@ -123,6 +125,7 @@ export const followerTimer: Step = {
   stricter: "The grader's clients send requests constantly, which wakes up a follower that waits without a timeout.",
   *run(cluster) {
     const { leader, followers } = yield* startElected(cluster);
+    describePolls(cluster);
     cluster.kill(leader);
     cluster.describe(`The leader ${leader} was killed, and no client sent a request.`);
     cluster.beginTest();
@@ -332,4 +335,10 @@ function* requireTimers(cluster: Cluster, observation: string): Script {
     );
   }
   cluster.notes.push(`${observation} This is allowed, because the timers did fire while a client request was pending.`);
+}
+
+/** Reports the requests that the wait for a leader has sent, because a replica may still crash on one of them. */
+function describePolls(cluster: Cluster): void {
+  const polls = cluster.client.requests.length;
+  if (polls > 0) cluster.describe(`Clients sent ${count(polls, "put")} while they waited for a leader.`);
 }

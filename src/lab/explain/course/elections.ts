@@ -28,6 +28,7 @@ export function minorityLeader(recording: Recording, leaderships: readonly Leade
     const last = { event, name: "No majority", text, isBroken: true };
     return {
       kind: "election-quorum",
+      interpretsVotes: true,
       title: `${leader} led without the votes of a majority`,
       proof: `${text} A leader needs ${majoritySize(length)} of ${length} votes.`,
       steps: [partitionMoment(recording, leader, from), voteRequestMoment(campaign), last],
@@ -56,6 +57,7 @@ export function doubleVote(recording: Recording): RuleFinding | undefined {
     const restart = restartBetween(recording, first, vote);
     return {
       kind: restart ? "state-lost-in-restart" : "double-vote",
+      interpretsVotes: true,
       title: `${voter} voted twice in term ${term}`,
       proof: `${voter} voted for ${first.to} at ${seconds(first.at)} and for ${vote.to} at ${seconds(vote.at)}.${restart ? " It was restarted in between." : ""}`,
       steps: [
@@ -76,6 +78,7 @@ export function twoLeaders(leaderships: readonly LeadershipSpan[]): RuleFinding 
     if (first === undefined || second === undefined) continue;
     return {
       kind: "double-vote",
+      interpretsVotes: true,
       title: `Term ${first.term} had two leaders`,
       proof:
         `Both had requested votes in that term. ${first.leader} started sending AppendEntries at ` +
@@ -154,6 +157,7 @@ function ledWithoutElection(
     "votes in that term.";
   return {
     kind: "no-step-down",
+    interpretsVotes: true,
     title: `${leader} sent AppendEntries in a term for which it was not elected`,
     proof: `${text} It had been the leader of term ${before.term}.`,
     steps: [leadershipMoment(before), { event, name: "Still leading", text, isBroken: true }],
@@ -180,6 +184,7 @@ function ignoredHigherTerm(recording: Recording, leadership: LeadershipSpan): St
   const text = `${leader} still sent AppendEntries${inTerm(last)} at ${seconds(last.at)}.`;
   return {
     kind: "no-step-down",
+    interpretsVotes: true,
     title: `${leader} kept leading after a higher term had reached it`,
     proof: `${arrivalText} ${text}`,
     steps: [

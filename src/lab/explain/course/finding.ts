@@ -28,6 +28,8 @@ export interface RuleFinding {
   readonly stderr?: readonly string[] | undefined;
   /** Whether machine load could produce the same finding with a correct replica. */
   readonly mayBeLoad?: boolean;
+  /** Whether the finding holds only if votes and their terms were recognized correctly (ambiguous-messages.ts). */
+  readonly interpretsVotes?: boolean;
   /** Set by guessed-fields.ts, not by the rules. */
   readonly reliesOnGuessedFields?: boolean;
 }

@@ -18,15 +18,20 @@ export function* findingsWithCaveats(
   const independent = yield* applyRules(yield* recording.withoutGuesses());
   return findings.map((finding) => {
     if (independent.some((other) => confirms(other, finding))) return finding;
-    const { kind, proof, evidence = "If the assumption is right, the trace proves it." } = finding;
-    return {
-      ...finding,
-      kind: isMistake(kind) ? kind : "unknown",
-      proof: `${proof} ${guessCaveat(recording)}`,
-      evidence,
-      reliesOnGuessedFields: true,
-    };
+    return asGuess(finding, guessCaveat(recording));
   });
+}
+
+/** Turns a finding into a guess. `caveat` is a sentence that says what it assumes. */
+export function asGuess(finding: RuleFinding, caveat: string): RuleFinding {
+  const { kind, proof, evidence = "If the assumption is right, the trace proves it." } = finding;
+  return {
+    ...finding,
+    kind: isMistake(kind) ? kind : "unknown",
+    proof: `${proof} ${caveat}`,
+    evidence,
+    reliesOnGuessedFields: true,
+  };
 }
 
 /** The sentence that follows an explanation that depends on the recording's guesses. */

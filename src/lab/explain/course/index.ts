@@ -3,6 +3,7 @@
 import { runAllSteps, type Steps } from "../../../base/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import { count, seconds } from "../text/words.ts";
+import { withAmbiguityCaveats } from "./ambiguous-messages.ts";
 import { detectBusyMachine } from "./busy-machine.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 import { decreasedTerm, doubleVote, minorityLeader, noStepDown, outdatedLeader, twoLeaders } from "./elections.ts";
@@ -69,7 +70,8 @@ function failuresOf({ verdict, violations }: Recording): readonly string[] {
 function* explainRun(recording: Recording): Steps<Pick<Diagnosis, "busyMachine" | "causes">> {
   const busyMachine = detectBusyMachine(recording);
   const isExplainedByLoad = ({ mayBeLoad = false }: RuleFinding): boolean => mayBeLoad && busyMachine !== undefined;
-  const found = recording.isCourseRun ? yield* findingsWithCaveats(recording, collectFindings) : [];
+  const collected = recording.isCourseRun ? yield* findingsWithCaveats(recording, collectFindings) : [];
+  const found = withAmbiguityCaveats(recording, collected);
   const findings = recording.verdict?.passed
     ? found.filter((finding) => !isExplainedByLoad(finding)).map(withoutGuess)
     : found.map((finding) => (isExplainedByLoad(finding) ? withoutBlame(finding) : finding));

@@ -1,15 +1,15 @@
 // Applies the diagnosis rules to one attempt at a step. A step checks only the responses to clients, but its trace may
 // prove that another rule was violated, or that the step's own rule was followed.
 import type { Steps } from "../../../base/index.ts";
-import { classifyMessage } from "../recording/message-meaning.ts";
-import { formOf, isAppend, isVoteRequest, type RecordedPeerMessage } from "../recording/peer-messages.ts";
+import { isAppend } from "../recording/peer-messages.ts";
 import type { Recording } from "../recording/recording.ts";
 import { seconds } from "../text/words.ts";
+import { hasUnambiguousMessages, PROVABLE_READS } from "./ambiguous-messages.ts";
 import { doubleVote, minorityLeader, noStepDown, twoLeaders } from "./elections.ts";
 import type { RuleFinding } from "./finding.ts";
 import { guessCaveat } from "./guessed-fields.ts";
 import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
-import { type CauseKind, isMistake, type MistakeKind } from "./mistakes.ts";
+import { isMistake, type MistakeKind } from "./mistakes.ts";
 import { crashes } from "./processes.ts";
 import { answeredOperations, earlyAnswers, isUnconfirmed, requestLabel } from "./replication.ts";
 import { leaderlessPeriods, unansweredVoteRequests } from "./timers.ts";
@@ -45,6 +45,8 @@ export interface StepEvidence {
   readonly endsLeaderless: boolean;
   /** Vote requests to which no replica ever replied. */
   readonly noReplies: Evidence | undefined;
+  /** A follower that names itself as the leader in its replies to the real one. */
+  readonly selfNaming: Evidence | undefined;
 }
 
 /** The minimum leaderless period to report. A shorter one may be just one of many elections in a longer stall. */
@@ -52,9 +54,6 @@ const LEADERLESS_MS = 5000;
 
 /** A step has too few puts to distinguish these. */
 const EARLY_ANSWER: readonly MistakeKind[] = ["commit-quorum", "answer-before-commit"];
-
-/** The causes of a wrong get that the messages can prove. */
-const PROVABLE_READS: readonly CauseKind[] = ["read-at-follower", "read-at-deposed-leader"];
 
 /** Examines the trace of an attempt. Call it after the last event. */
 export function* examineStepTrace(recording: Recording): Steps<StepEvidence> {
@@ -96,6 +95,7 @@ function* collectEvidence(recording: Recording): Steps<StepEvidence> {
     leaderless: isUnambiguous ? leaderless : undefined,
     endsLeaderless: leaderless !== undefined,
     noReplies: unanswered && evidenceOf(unanswered),
+    selfNaming: selfNamingEvidence(recording),
   };
 }
 
@@ -129,29 +129,6 @@ function brokenElection(recording: Recording, leaderships: readonly LeadershipSp
     twoLeaders(leaderships) ??
     (unelected?.evidence === undefined ? unelected : undefined)
   );
-}
-
-/**
- * Whether the messages can be interpreted reliably: their names match their observed behaviour, and every vote and
- * append has a term. Each election must also use one request format, because a second format may be a non-binding
- * pre-vote. All granted votes must have one format, because a second may be a rejection (`success: true, granted: 0`).
- */
-function hasUnambiguousMessages(recording: Recording): boolean {
-  const matchesName = (learned: RecordedPeerMessage): boolean => {
-    const send = recording.event(learned.event);
-    const byName = send.type === "send" ? classifyMessage(send) : learned;
-    if (byName.kind !== "vote" && learned.kind !== "vote" && !isAppend(byName) && !isAppend(learned)) return true;
-    const isSame =
-      byName.kind === learned.kind && byName.isAnswer === learned.isAnswer && byName.isYes === learned.isYes;
-    return isSame && byName.term !== undefined;
-  };
-  const campaigns = Map.groupBy(recording.peers.filter(isVoteRequest), ({ from, term }) => `${from}/${term}`);
-  const votes = recording.peers.filter(({ kind, isYes }) => kind === "vote" && isYes === true);
-  return recording.peers.every(matchesName) && [...campaigns.values(), votes].every(haveSameFormat);
-}
-
-function haveSameFormat(messages: readonly RecordedPeerMessage[]): boolean {
-  return new Set(messages.map(formOf)).size <= 1;
 }
 
 function earlyAnswerEvidence(recording: Recording): Evidence | undefined {
@@ -203,6 +180,15 @@ function receiptOfMissedPut(
     text: `${reader} had rejected an AppendEntries request at ${seconds(refusal.at)}, and then ${confirmed}.`,
     refuted: ["vote-without-log-check", "no-backtracking"],
   };
+}
+
+/** Examines the last reply to an append, unless it is a rejection: a second leader would rightly name itself in that. */
+function selfNamingEvidence({ peers }: Recording): Evidence | undefined {
+  const reply = peers.findLast(({ kind, isAnswer }) => kind === "append" && isAnswer);
+  if (reply === undefined || reply.isYes === false || reply.fields.get("leader") !== reply.from) return undefined;
+  const { from, to, type, at } = reply;
+  const text = `At ${seconds(at)}, ${from} replied to ${to} with \`${type}\`, but put its own ID in the "leader" field.`;
+  return { text, fitting: [], refuted: [], isCertain: false };
 }
 
 function leaderlessEvidence(recording: Recording): Evidence | undefined {

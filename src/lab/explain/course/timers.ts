@@ -220,7 +220,12 @@ function failedCampaigns(
   const oftenHadMajority =
     withMajority.length > Math.max(MISSED_VICTORIES.countMax, results.length / MISSED_VICTORIES.oneIn);
   const steps = (oftenHadMajority ? withMajority : results).slice(0, ELECTIONS_SHOWN).map(electionMoment);
-  const found = { ...facts, proof: `${facts.proof} They started ${campaigns.length} elections.`, steps };
+  const found = {
+    ...facts,
+    interpretsVotes: true,
+    proof: `${facts.proof} They started ${campaigns.length} elections.`,
+    steps,
+  };
   const intervalMs = meanElectionIntervalMs(campaigns, period);
   if (intervalMs < ELECTION_INTERVAL_MS_MIN) {
     const evidence = `On average, a candidate started a new election every ${durationText(intervalMs)}.`;
