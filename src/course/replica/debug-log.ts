@@ -1,5 +1,7 @@
 // A replica's output: its changes of role and term, or a full log on request (KEELSON_REPLICA_LOG), and state lines for
 // traces (KEELSON_TRACE).
+//
+// Lines are written at the end of the event loop iteration, so that no datagram waits for the log.
 import { mkdirSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { RaftNode } from "../../raft/index.ts";
@@ -14,6 +16,8 @@ export class DebugLog {
   readonly #descriptor: number | undefined;
   /** Whether to print a line of JSON to standard output whenever the Raft state changes. */
   readonly #traces: boolean;
+  /** The lines that have not been written yet, in order. */
+  #pending: { readonly descriptor: number; readonly line: string }[] = [];
   #lastRoleLine = "";
   #lastStateLine = "";
 
@@ -28,12 +32,13 @@ export class DebugLog {
       mkdirSync(place, { recursive: true });
       this.#descriptor = openSync(join(place, `${id}.log`), "w");
     }
+    process.on("exit", () => this.#flush()); // the last lines before an exception matter most
   }
 
   /** Adds a line to the full log, if there is one. */
   write(event: string): void {
     if (this.#descriptor === undefined) return;
-    writeSync(this.#descriptor, `${(performance.now() / 1000).toFixed(3)} ${toAscii(event)}\n`);
+    this.#add(this.#descriptor, `${(performance.now() / 1000).toFixed(3)} ${toAscii(event)}`);
   }
 
   /** Logs what has changed. Call it after every event. */
@@ -51,13 +56,24 @@ export class DebugLog {
       commitIndex,
       lastApplied,
     });
-    if (state !== this.#lastStateLine) writeSync(standardOutput, `${state}\n`);
+    if (state !== this.#lastStateLine) this.#add(standardOutput, state);
     this.#lastStateLine = state;
   }
 
   #writeChange(line: string): void {
-    if (this.#descriptor === undefined) writeSync(standardOutput, `${line}\n`);
+    if (this.#descriptor === undefined) this.#add(standardOutput, line);
     else this.write(line);
+  }
+
+  #add(descriptor: number, line: string): void {
+    if (this.#pending.length === 0) setImmediate(() => this.#flush());
+    this.#pending.push({ descriptor, line });
+  }
+
+  #flush(): void {
+    const pending = this.#pending;
+    this.#pending = [];
+    for (const { descriptor, line } of pending) writeSync(descriptor, `${line}\n`);
   }
 }
 
