@@ -1,8 +1,8 @@
 // Whether the leader still leads. Another leader could have been elected during a partition or a pause, so a leader
 // checks before it responds to a client. There are two checks:
 //
-// - `confirm` is a proof. It requests a read index (§8), which Raft grants once a majority has responded, or at once if
-//   a majority has responded recently (a lease).
+// - `confirm` is a proof. It requests a read index (§8), which Raft grants once a majority has responded, or at once
+//   if a majority has responded recently (a lease).
 // - `isInTouch` is an estimate that needs no message. It also works on a slow network, where every lease has expired by
 //   the time that the responses arrive.
 import type { RaftNode } from "../../raft/index.ts";

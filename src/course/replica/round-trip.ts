@@ -4,9 +4,9 @@
 // Every message carries the time at which it was sent, and a sample is twice a message's delay. All replicas share the
 // clock of the simulator's machine, so even the first message of the first election shows the delay.
 //
-// A leader uses only the delays of its own appends, which the followers' responses reveal. The messages that it receives
-// are also delayed by its own pauses. Counting those would make a paused leader believe in a slow network, while the
-// followers see a fast one and elect a successor.
+// A leader uses only the delays of its own appends, which the followers' responses reveal. The messages that it
+// receives are also delayed by its own pauses. Counting those would make a paused leader believe in a slow network,
+// while the followers see a fast one and elect a successor.
 import type { CoursePeerMessage } from "./peer-messages.ts";
 
 /** The number of recent samples that the estimate is based on. */

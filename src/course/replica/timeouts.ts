@@ -1,9 +1,9 @@
 // Every timing rule that depends on the round trip (round-trip.ts). Each rule extends a value of settings.ts, which
 // suits a network without delay.
 //
-// A timer that triggers an action, such as a retry or an election, uses the shortest recent round trip. Acting too early
-// costs only messages, whereas waiting for the slowest messages would delay every failover. A rule that judges a
-// response as late uses the upper quartile, so that ordinary jitter doesn't count.
+// A timer that triggers an action, such as a retry or an election, uses the shortest recent round trip. Acting too
+// early is safe, whereas waiting for the slowest messages would delay every failover. A rule that judges a response as
+// late uses the upper quartile, so that ordinary jitter doesn't count.
 import type { RoundTrip } from "./round-trip.ts";
 import type { ReplicaSettings } from "./settings.ts";
 

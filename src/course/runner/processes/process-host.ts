@@ -221,12 +221,16 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
 
   /** Queues a datagram until all sockets have been read in this event loop iteration. */
   #enqueue(from: CourseAddress, datagram: Datagram): void {
-    if (this.#arrivals.isEmpty) {
-      setImmediate(() => {
-        for (const arrival of this.#arrivals.take()) this.#receive(arrival.from, arrival.datagram);
-      });
-    }
+    if (this.#arrivals.isEmpty) setImmediate(() => this.#relayArrivals());
     this.#arrivals.add(from, datagram);
+  }
+
+  #relayArrivals(): void {
+    for (const { from, datagram } of this.#arrivals.take()) {
+      this.#receive(from, datagram);
+      this.#applyEffects();
+    }
+    this.#setTimer();
   }
 
   #receive(from: CourseAddress, { bytes, port, arrivedAt }: Datagram): void {
@@ -252,7 +256,6 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
       if (parsed.kind === "hello" && socket !== undefined) socket.replicaPort = port;
       this.#machine.receive(from, { parsed, packet: bytes, bytes: bytes.length, now });
     }
-    this.#runEffects();
   }
 
   /** Returns the time of an input. It never decreases, although datagrams are not handled in order of arrival. */
@@ -263,7 +266,15 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
 
   /** Runs the world's effects and sets the timer for its next deadline. */
   #runEffects(): void {
+    this.#applyEffects();
+    this.#setTimer();
+  }
+
+  #applyEffects(): void {
     for (const effect of this.world.fleet.takeEffects()) this.#apply(effect);
+  }
+
+  #setTimer(): void {
     const due = this.#machine.nextDeadline();
     if (due === this.#timerDue) return;
     clearTimeout(this.#timer);

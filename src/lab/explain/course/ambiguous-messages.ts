@@ -42,7 +42,7 @@ export function hasUnambiguousMessages(recording: Recording): boolean {
   return recording.peers.every(matchesName) && haveOneFormat && haveMeaningfulTerms(recording);
 }
 
-/** Every term begins with an election. If appends reach a higher term than any vote request, their terms are not comparable. */
+/** Every term begins with an election, so no append can have a higher term than all vote requests. */
 function haveMeaningfulTerms({ peers }: Recording): boolean {
   const requests = peers.filter(isVoteRequest);
   if (requests.length === 0) return true;
