@@ -70,8 +70,8 @@ test("every link in the manual points to a packaged file and an existing heading
       const [file = "", anchor] = target.split("#");
       const linked = file === "" ? page : path.join(path.dirname(page), file);
       assert.ok(existsSync(path.join(root, linked)), `${page} links to ${target}`);
-      // The README is written for a clone of the repository, so it may also link to the sources.
-      const available = page === "README.md" ? [...shipped, "src"] : shipped;
+      // These pages are written for a clone of the repository, so they may also link to the sources.
+      const available = ["README.md", "docs/course/course.md"].includes(page) ? [...shipped, "src"] : shipped;
       assert.ok(available.includes(linked.split("/")[0]), `${page} links to ${target}, which the package lacks`);
       if (anchor === undefined) continue;
       assert.ok(anchorsIn(linked).includes(anchor), `${page} links to ${target}, which has no such heading`);
