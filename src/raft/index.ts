@@ -1,5 +1,6 @@
 // keelson/raft: the pure Raft core.
 export { AssertionError } from "../base/index.ts";
+export type { LogArchive } from "./archive.ts";
 export {
   type InitialState,
   type Logger,

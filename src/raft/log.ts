@@ -68,15 +68,7 @@ export class RaftLog {
     assert(from >= this.firstIndex, "compacted entries cannot be read");
     const start = from - this.firstIndex;
     const entries = this.#entries.slice(start, Math.min(to - this.firstIndex + 1, start + entriesMax));
-    if (bytesMax === undefined) return entries;
-    let bytes = 0;
-    let count = 0;
-    for (const entry of entries) {
-      bytes += entryBytes(entry);
-      if (bytes > bytesMax && count > 0) return entries.slice(0, count);
-      count++;
-    }
-    return entries;
+    return bytesMax === undefined ? entries : leadingEntries(entries, bytesMax);
   }
 
   /** Adds entries at the end. */
@@ -157,4 +149,16 @@ export class RaftLog {
     const [through] = this.#bytesThrough;
     return first === undefined || through === undefined ? 0 : through - entryBytes(first);
   }
+}
+
+/** Returns the first entries that fit into `bytesMax`, but at least one. */
+export function leadingEntries(entries: Entry[], bytesMax: number): Entry[] {
+  let bytes = 0;
+  let count = 0;
+  for (const entry of entries) {
+    bytes += entryBytes(entry);
+    if (bytes > bytesMax && count > 0) return entries.slice(0, count);
+    count++;
+  }
+  return entries;
 }

@@ -1,5 +1,6 @@
 // The core's public API: events in, Ready out. receive.ts passes messages to their handlers.
 import { assert } from "../base/index.ts";
+import { isReadingArchive, type LogArchive } from "./archive.ts";
 import { advanceCommit } from "./commit.ts";
 import { compact, snapshotAt } from "./compaction.ts";
 import { type InitialState, type NodeOptions, raftConfig, type TransportKind } from "./config.ts";
@@ -40,7 +41,7 @@ import { sendTimeoutNowIfCaughtUp, stepDown } from "./transfer.ts";
  */
 export class RaftNode {
   readonly #raft: Raft;
-  /** True if no event has been handled since the last #flush. */
+  /** True if another #flush would have nothing to do. */
   #flushed = false;
   /** The numbers of the latest Readys that were handed out, written and applied. */
   #lastReady = 0;
@@ -179,6 +180,15 @@ export class RaftNode {
   }
 
   /**
+   * Lets this node, whenever it leads, send compacted entries from `archive` instead of a snapshot. `followerPositions`
+   * tells which entries are worth keeping. Without an archive, only the entries in memory are sent.
+   */
+  setArchive(archive: LogArchive): void {
+    this.#raft.archive = archive;
+    this.#flushed = false;
+  }
+
+  /**
    * Builds the snapshot of `state` at `index`. Make it durable, then call `compact`. If a Ready has meanwhile delivered
    * a newer snapshot from the leader, returns that one, so that an older one never replaces it.
    */
@@ -279,7 +289,7 @@ export class RaftNode {
    * for `peerDied`. The fields may change with any version.
    */
   toJSON(): unknown {
-    const { config: _config, logger: _logger, prng: _prng, now: _now, ...state } = this.#raft;
+    const { config: _config, logger: _logger, archive: _archive, prng: _prng, now: _now, ...state } = this.#raft;
     const { leader, voting, forwardedReads, ...rest } = state;
     return {
       ...rest,
@@ -465,9 +475,9 @@ export class RaftNode {
    */
   #flush(): void {
     if (this.#flushed) return;
-    this.#flushed = true;
     replicate(this.#raft);
     releaseReads(this.#raft);
+    this.#flushed = !isReadingArchive(this.#raft);
   }
 
   get #hasServableRead(): boolean {

@@ -2,6 +2,7 @@
 // topic: node, voting, state machine and leader. Figure 2 of the paper has three: persistent, volatile, and volatile on
 // leaders.
 import { assert, Prng } from "../base/index.ts";
+import type { LogArchive } from "./archive.ts";
 import { type InitialState, type Logger, type NodeOptions, type RaftConfig, raftConfig } from "./config.ts";
 import type { Entry, HardState, LogIndex, NodeId, Term } from "./entry.ts";
 import { RaftLog } from "./log.ts";
@@ -18,6 +19,8 @@ export interface Raft {
   /** Replaced only by RaftNode.setResendTicks. */
   config: RaftConfig;
   readonly logger: Logger | undefined;
+  /** Set by RaftNode.setArchive. */
+  archive: LogArchive | undefined;
   lastWarning: string | undefined;
   readonly prng: Prng;
   /**
@@ -83,6 +86,7 @@ export function createRaft(options: NodeOptions, initial: InitialState, now: num
   const raft: Raft = {
     config,
     logger,
+    archive: undefined,
     lastWarning: undefined,
     // A numeric seed is mixed with the id, because nodes with equal timeouts would split the vote forever. A string
     // seed is used unchanged, because recorded runs depend on it.

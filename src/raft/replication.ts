@@ -6,7 +6,8 @@
 // On a stream transport such as TCP, a heartbeat could queue behind large entries. The leader therefore also sends
 // "overtaking" heartbeats, which the transport delivers on a second stream (stream-transport.ts).
 import { assert } from "../base/index.ts";
-import { entryBytes, type LogIndex, type NodeId } from "./entry.ts";
+import { archivedEntries, isArchived, knownTermAt } from "./archive.ts";
+import { type Entry, entryBytes, type LogIndex, type NodeId } from "./entry.ts";
 import { linksAreLossy } from "./link-quality.ts";
 import { isVoter } from "./membership.ts";
 import type { AppendEntries } from "./messages.ts";
@@ -39,19 +40,13 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
   // are no entries to send, and that position never needs a snapshot.
   if (progress.fault !== undefined) progress.nextIndex = log.lastIndex + 1;
   const prevLogIndex = progress.nextIndex - 1;
-  const prevLogTerm = log.termAt(prevLogIndex);
+  const prevLogTerm = knownTermAt(raft, prevLogIndex);
   // Continue a snapshot transfer, or start one if the previous entry has been compacted, so that its term is unknown.
   if (progress.state === "snapshot" || prevLogTerm === undefined) {
     sendSnapshotChunk(raft, id, progress);
     return;
   }
-  const entries = mayCarryEntries(raft, progress)
-    ? log.slice({
-        from: progress.nextIndex,
-        entriesMax: config.entriesPerMessageMax,
-        bytesMax: config.messageBytesMax,
-      })
-    : [];
+  const entries = mayCarryEntries(raft, progress) ? nextEntries(raft, id, progress.nextIndex) : [];
   const expectsResponse = replyWanted || entries.length > 0 || progress.state === "probe";
   const message: AppendEntries = {
     type: "AppendEntries",
@@ -77,6 +72,19 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
     progress.inflights.add({ lastIndex: progress.nextIndex - 1, bytes });
   }
   noteSent(progress, { round: expectsResponse ? leader.round : undefined });
+}
+
+/** Returns the entries for one message, from memory or from the archive. */
+function nextEntries(raft: Raft, id: NodeId, from: LogIndex): Entry[] {
+  if (isArchived(raft, from)) return archivedEntries(raft, id, from);
+  const { entriesPerMessageMax: entriesMax, messageBytesMax: bytesMax } = raft.config;
+  return raft.stateMachine.log.slice({ from, entriesMax, bytesMax });
+}
+
+/** Whether flow control allows another message, and the follower's next entries need not be loaded first. */
+function maySendEntries(raft: Raft, id: NodeId, { inflights, nextIndex }: Progress): boolean {
+  if (inflights.isFull(raft.config)) return false;
+  return !isArchived(raft, nextIndex) || archivedEntries(raft, id, nextIndex).length > 0;
 }
 
 /**
@@ -122,7 +130,7 @@ function needsEntries(raft: Raft, id: NodeId, progress: Progress): boolean {
   if (!progress.responsive || progress.fault !== undefined) return false;
   // Probes and snapshot chunks are sent one at a time.
   if (progress.state !== "replicate") return !awaitsResponse(progress);
-  if (progress.nextIndex <= stateMachine.log.lastIndex) return !progress.inflights.isFull(config);
+  if (progress.nextIndex <= stateMachine.log.lastIndex) return maySendEntries(raft, id, progress);
   // All entries have been sent. Thrifty replication usually lets a new commit index wait for the next message.
   const mustHearCommit = config.replication === "eager" || leader?.transfer?.target === id;
   return mustHearCommit && progress.sentCommit < stateMachine.commitIndex;
@@ -152,7 +160,7 @@ function sendWhatFits(raft: Raft, id: NodeId): void {
     sendAppend(raft, id, { replyWanted: true });
     // Stop after a probe or a snapshot chunk, which are sent one at a time, and after an append without entries.
     if (progress.state !== "replicate" || progress.nextIndex === previousNextIndex) return;
-  } while (progress.nextIndex <= raft.stateMachine.log.lastIndex && !progress.inflights.isFull(raft.config));
+  } while (progress.nextIndex <= raft.stateMachine.log.lastIndex && maySendEntries(raft, id, progress));
 }
 
 /**

@@ -1,5 +1,6 @@
 // Handlers for AppendEntries and its response: log replication and heartbeats (§5.3).
 import { assert } from "../../base/index.ts";
+import { lastPossibleAgreement } from "../archive.ts";
 import { advanceCommit, commitTo } from "../commit.ts";
 import { followLeader } from "../election.ts";
 import type { Entry, LogIndex } from "../entry.ts";
@@ -151,8 +152,7 @@ function retryEarlier(raft: Raft, progress: Progress, message: AppendEntriesResp
   if (usesStreamTransport(raft.config)) progress.rewoundAt = raft.now;
   // If a stream keeps losing entries, this leader may be unable to commit. noteLostEntries then transfers leadership.
   if (hasEntriesQueuedOnStream(raft, progress)) noteLostEntries(raft, progress);
-  const { log } = raft.stateMachine;
-  const agreement = log.lastPossibleAgreement({ index: Math.min(index, rejectedIndex - 1), term });
+  const agreement = lastPossibleAgreement(raft, { index: Math.min(index, rejectedIndex - 1), term });
   // An ordinary rejection shows that replication can repair the follower's log.
   progress.fault = undefined;
   becomeProbe(progress, Math.max(agreement, progress.matchIndex) + 1);
