@@ -1,5 +1,5 @@
 // Performs the write-ahead log's disk operations on Node's file system, in one directory, and keeps the files open.
-// Only reads and `writeNow` block the event loop.
+// Only `list`, `read` and `writeNow` block the event loop.
 import {
   closeSync,
   constants,
@@ -15,8 +15,9 @@ import {
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
+import { messageOf } from "../../base/index.ts";
 import { inheritOwner } from "../../platform/files/index.ts";
-import type { DiskOperation, DiskReader, Work } from "../wal/index.ts";
+import type { DiskOperation, DiskReader, ReadOperation, Work } from "../wal/index.ts";
 import { makeDirectory, sync } from "./directories.ts";
 import { storageError, withStorageError } from "./storage-errors.ts";
 
@@ -135,6 +136,10 @@ export class NodeDisk implements DiskReader {
         return rm(this.path(operation.name));
       case "sync-directory":
         return sync(this.directory);
+      case "read":
+        return readInto(this.path(operation.name), operation).catch((error) => {
+          operation.error = messageOf(error);
+        });
     }
   }
 
@@ -208,6 +213,20 @@ function fileNameOf(operation: DiskOperation): string {
 /** Whether a file is written repeatedly, one record at a time, unlike a snapshot or a temporary file. */
 function isLog(name: string): boolean {
   return !name.endsWith(".snap") && !name.endsWith(".new");
+}
+
+/** Reads until `into` is full or the file ends. It opens the file itself, because an append may close the log's handle. */
+async function readInto(file: string, { at, into }: ReadOperation): Promise<void> {
+  const handle = await open(file, "r");
+  try {
+    for (let done = 0; done < into.length; ) {
+      const { bytesRead } = await handle.read(into, done, into.length - done, at + done);
+      if (bytesRead === 0) return;
+      done += bytesRead;
+    }
+  } finally {
+    await handle.close();
+  }
 }
 
 /** Writes all of `bytes`, continuing after short writes. Throws if a write makes no progress. */

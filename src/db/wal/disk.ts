@@ -1,4 +1,4 @@
-// The log's interface to the disk: write operations on one directory, as data, and the reads that recovery needs.
+// The log's interface to the disk: operations on one directory, as data, and the reads that recovery needs.
 
 /**
  * One operation on the directory. The caller executes a list in order, and stops at the first failure. A file's bytes
@@ -13,7 +13,17 @@ export type DiskOperation =
   /** Renames a file, replacing any file of the new name. */
   | { readonly type: "rename"; readonly from: string; readonly to: string }
   | { readonly type: "remove"; readonly name: string }
-  | { readonly type: "sync-directory" };
+  | { readonly type: "sync-directory" }
+  | ReadOperation;
+
+/** Fills `into` from a file, as far as the file reaches. A failure is not fatal: the caller sets `error` instead. */
+export interface ReadOperation {
+  readonly type: "read";
+  readonly name: string;
+  readonly at: number;
+  readonly into: Uint8Array;
+  error?: string;
+}
 
 /** Synchronous reads for recovery. Both throw StorageError when the disk fails. */
 export interface DiskReader {

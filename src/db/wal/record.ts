@@ -71,6 +71,12 @@ export function decodeRecord(bytes: Uint8Array, at: number, place: RecordPlace):
   return { items, chain: header.chain, end: Math.ceil(to / SECTOR_BYTES) * SECTOR_BYTES };
 }
 
+/** Returns the padded size of the record at offset `at`, or 0 unless its header is intact. */
+export function recordBytesAt(bytes: Uint8Array, at: number, salt: number): number {
+  const header = readHeader(bytes, at, salt);
+  return header === undefined ? 0 : Math.ceil((RECORD_HEADER_BYTES + header.length) / SECTOR_BYTES) * SECTOR_BYTES;
+}
+
 /**
  * Returns the offset of the first record from `from` on whose sequence number is above `sequence`, if any. Only its
  * header must be intact: a record is written after all earlier ones are synced, so the header proves that they were.

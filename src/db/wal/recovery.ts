@@ -9,8 +9,16 @@ import type { Identity } from "./file-header.ts";
 import { isTemporaryLogFile } from "./file-names.ts";
 import type { SnapshotPlace } from "./items.ts";
 import type { LogPosition } from "./log-position.ts";
+import { readingNeededSegments } from "./needed-segments.ts";
 import { Replay } from "./replay.ts";
-import { numberOfSegment, openSegment, readRecords, type SegmentEnd, segmentName, tornTail } from "./segment.ts";
+import {
+  type DecodedSegment,
+  numberOfSegment,
+  type SegmentEnd,
+  type SegmentSpan,
+  segmentName,
+  tornTail,
+} from "./segment.ts";
 import { placeOfSnapshot, readSnapshot, snapshotName } from "./snapshot-file.ts";
 import { MARK_FILE, SyncedMark } from "./synced-mark.ts";
 
@@ -28,13 +36,6 @@ export interface Recovered {
   readonly damagedSnapshots: readonly string[];
 }
 
-/** The facts about a segment that decide when it can be deleted. */
-export interface SegmentSpan {
-  readonly number: number;
-  /** The log's last index when the segment began. */
-  readonly startIndex: number;
-}
-
 /** The state from which a Wal continues. */
 export interface WalState {
   readonly recovered: Recovered;
@@ -44,6 +45,8 @@ export interface WalState {
   readonly end: SegmentEnd;
   /** Operations to perform before any other. */
   readonly repairs: readonly DiskOperation[];
+  /** See OpenedWal. */
+  readonly skippedSegments: number;
 }
 
 /**
@@ -63,10 +66,13 @@ export function* recoveringLog(
   const mark = readMark(disk, { identity, hasLog: numbers.length > 0, hasSnapshot });
   // There is no log yet. readMark has thrown if there are segments without a mark, or if all segments were lost.
   if (mark === undefined || numbers.length === 0) return { mark };
+  const consecutive = lastRun(numbers);
+  const needed = yield* readingNeededSegments(disk, consecutive, { identity, syncedSequence: mark.sequence });
   // The numbers of the segments to replay. There is at least one, so `?? 0` below only satisfies the type checker.
-  const run = lastRun(numbers);
+  const run = consecutive.slice(-needed.length);
+  const skipped = consecutive.slice(0, -needed.length).map(segmentName);
   const replay = new Replay();
-  const { segments, end, tornBytes, lastBytes } = yield* readingSegments(disk, run, { identity, mark, replay });
+  const { segments, end, tornBytes, lastBytes } = yield* replayingSegments(needed, { mark, replay });
   const { snapshot, damagedSnapshots } = chooseSnapshot(disk, { identity, replay, firstSegment: run[0] ?? 0 });
   const place = snapshot && { index: snapshot.lastIncludedIndex, term: snapshot.lastIncludedTerm };
   const recovered = {
@@ -84,15 +90,17 @@ export function* recoveringLog(
   const rewritten = isClean ? [] : rewriteSegment(segmentName(last), { bytes: lastBytes, end: end.at, segmentBytes });
   // The rewrite may reuse and rename a leftover temporary file, which cleanUp must then not try to remove.
   const reused = rewritten.filter((step) => step.type === "create").map((step) => step.name);
-  const remaining = names.filter((name) => !reused.includes(name));
+  const remaining = names.filter((name) => !reused.includes(name) && !skipped.includes(name));
   const repairs = [
     // Sync the mark first, because a killed process may have left it only in the page cache.
     ...SyncedMark.settle,
+    // The skipped segments go before the rewrite, which may need their space.
+    ...removal(skipped),
     ...rewritten,
     ...(isClean ? [] : mark.raise(end.sequence - 1)),
     ...cleanUp(remaining, { firstSegment: run[0] ?? 0, snapshots: replay.position.snapshots }),
   ];
-  return { recovered, mark, position: replay.position, segments, end, repairs };
+  return { recovered, mark, position: replay.position, segments, end, repairs, skippedSegments: skipped.length };
 }
 
 function readMark(
@@ -120,21 +128,17 @@ function lastRun(numbers: readonly number[]): readonly number[] {
 }
 
 /** Replays the segments in order, and checks that each continues the previous one. Yields after each segment. */
-function* readingSegments(
-  disk: DiskReader,
-  numbers: readonly number[],
-  { identity, mark, replay }: { identity: Identity; mark: SyncedMark; replay: Replay },
+function* replayingSegments(
+  decoded: readonly DecodedSegment[],
+  { mark, replay }: { mark: SyncedMark; replay: Replay },
 ): Steps<{ segments: SegmentSpan[]; end: SegmentEnd; tornBytes: number; lastBytes: Uint8Array }> {
   const segments: SegmentSpan[] = [];
   let end: SegmentEnd | undefined;
   let tornBytes = 0;
   let lastBytes: Uint8Array = new Uint8Array(0);
-  for (const number of numbers) {
-    const file = segmentName(number);
-    const bytes = disk.read(file);
-    if (bytes === undefined) throw new CorruptionError(file, "the file disappeared during recovery");
-    const segment = openSegment(bytes, { number, identity });
-    const { firstSequence, chain } = segment.header;
+  for (const segment of decoded) {
+    const { file, number, header, records } = segment;
+    const { firstSequence, chain } = header;
     // The header repeats where the previous segment ended: the next sequence number, and the last checksum (`chain`).
     if (end !== undefined && (end.sequence !== firstSequence || end.chain !== chain)) {
       throw new CorruptionError(
@@ -142,19 +146,14 @@ function* readingSegments(
         `record ${end.sequence} at byte ${end.at}, which was synced, is damaged`,
       );
     }
-    // The first item of a segment is a "position", which holds the log's last index when the segment began. The
-    // callback returns a description of any problem, which readRecords throws as a CorruptionError.
-    let startIndex: number | undefined;
-    end = readRecords(segment, (items) => {
-      const [first] = items;
-      if (startIndex === undefined && first?.type === "position") startIndex = first.lastIndex;
-      if (startIndex === undefined) return "a segment does not begin with a log position record";
-      return replay.apply(items);
-    });
-    // `startIndex` is set by now, because readRecords throws if the segment has no record.
-    segments.push({ number, startIndex: startIndex ?? 0 });
-    if (number === numbers[numbers.length - 1]) tornBytes = tornTail(segment, end, mark.sequence);
-    lastBytes = bytes;
+    for (const [offset, items] of records.entries()) {
+      const problem = replay.apply(items);
+      if (problem !== undefined) throw new CorruptionError(file, `record ${firstSequence + offset}: ${problem}`);
+    }
+    end = segment.end;
+    segments.push(segment.span);
+    if (segment === decoded.at(-1)) tornBytes = tornTail(segment, end, mark.sequence);
+    lastBytes = segment.bytes;
     yield;
   }
   if (end === undefined) throw new CorruptionError(MARK_FILE, "there is no segment");
@@ -231,6 +230,11 @@ export function cleanUp(
     const isObsoleteSnapshot = placeOfSnapshot(name) !== undefined && !kept.has(name);
     return isTemporaryLogFile(name) || isObsoleteSnapshot;
   });
-  if (removed.length === 0) return [];
-  return [...removed.map((name) => ({ type: "remove" as const, name })), { type: "sync-directory" }];
+  return removal(removed);
+}
+
+/** Returns the operations that delete files durably. */
+export function removal(names: readonly string[]): readonly DiskOperation[] {
+  if (names.length === 0) return [];
+  return [...names.map((name) => ({ type: "remove" as const, name })), { type: "sync-directory" }];
 }

@@ -28,11 +28,21 @@ export interface SegmentEnd {
   readonly at: number;
 }
 
-/** Encodes the header and the first record of a new segment, and returns them with the position after them. */
+/** What an open log remembers about one of its segments. */
+export interface SegmentSpan {
+  readonly number: number;
+  /** The log's last index when the segment began. */
+  readonly startIndex: number;
+  /** The position of the first record. */
+  readonly start: SegmentEnd;
+  readonly fileBytes: number;
+}
+
+/** Encodes the header and the first record of a new segment. `start` and `end` are the positions around that record. */
 export function beginSegment(
   items: readonly Item[],
   header: Omit<FileHeader, "kind">,
-): { bytes: Uint8Array; end: SegmentEnd } {
+): { bytes: Uint8Array; start: SegmentEnd; end: SegmentEnd } {
   const head = encodeFileHeader({ ...header, kind: "segment" });
   const salt = saltOf(head);
   const sequence = header.firstSequence;
@@ -40,7 +50,8 @@ export function beginSegment(
   const bytes = new Uint8Array(SECTOR_BYTES + record.bytes.length);
   bytes.set(head);
   bytes.set(record.bytes, SECTOR_BYTES);
-  return { bytes, end: { sequence: sequence + 1, chain: record.chain, salt, at: bytes.length } };
+  const start = { sequence, chain: header.chain, salt, at: SECTOR_BYTES };
+  return { bytes, start, end: { sequence: sequence + 1, chain: record.chain, salt, at: bytes.length } };
 }
 
 /** A segment that is being read. */
@@ -66,28 +77,35 @@ export function openSegment(
   return { file, number, bytes, header };
 }
 
-/**
- * Passes the items of each record to `take`, up to the first unreadable record, and returns that position. Throws
- * CorruptionError if the first record is unreadable, or if `take` returns the description of a problem.
- */
-export function readRecords(segment: OpenSegment, take: (items: readonly Item[]) => string | undefined): SegmentEnd {
-  const { file, bytes, header } = segment;
+/** A segment with the items of its records, up to the first unreadable record. */
+export interface DecodedSegment extends OpenSegment {
+  readonly span: SegmentSpan;
+  readonly records: readonly (readonly Item[])[];
+  /** The position of the first unreadable record. */
+  readonly end: SegmentEnd;
+}
+
+/** Decodes the records of a segment. Throws CorruptionError if the first one is unreadable or has no log position. */
+export function decodeSegment(segment: OpenSegment): DecodedSegment {
+  const { file, number, bytes, header } = segment;
   const salt = saltOf(bytes);
-  let { firstSequence: sequence, chain } = header;
   // The header occupies the first sector.
-  let at = SECTOR_BYTES;
+  const start = { sequence: header.firstSequence, chain: header.chain, salt, at: SECTOR_BYTES };
+  const records: (readonly Item[])[] = [];
+  let end: SegmentEnd = start;
   for (;;) {
-    const record = decodeRecord(bytes, at, { sequence, previous: chain, salt });
+    const record = decodeRecord(bytes, end.at, { sequence: end.sequence, previous: end.chain, salt });
     if (record === undefined) break;
-    const problem = take(record.items);
-    if (problem !== undefined) throw new CorruptionError(file, `record ${sequence}: ${problem}`);
-    chain = record.chain;
-    at = record.end;
-    sequence++;
+    records.push(record.items);
+    end = { sequence: end.sequence + 1, chain: record.chain, salt, at: record.end };
   }
-  const hasNoRecord = at === SECTOR_BYTES;
-  if (hasNoRecord) throw new CorruptionError(file, `its first record (${sequence}), which was synced, is damaged`);
-  return { sequence, chain, salt, at };
+  if (records.length === 0)
+    throw new CorruptionError(file, `its first record (${start.sequence}), which was synced, is damaged`);
+  const firstItem = records[0]?.[0];
+  if (firstItem?.type !== "position")
+    throw new CorruptionError(file, `record ${start.sequence}: a segment does not begin with a log position record`);
+  const span = { number, startIndex: firstItem.lastIndex, start, fileBytes: bytes.length };
+  return { ...segment, span, records, end };
 }
 
 /**

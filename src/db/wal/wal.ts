@@ -23,13 +23,16 @@ import type { Identity } from "./file-header.ts";
 import { SPARE_FILE } from "./file-names.ts";
 import type { Item, SnapshotPlace } from "./items.ts";
 import { LogPosition } from "./log-position.ts";
+import type { LogReader, ReadResult } from "./log-reader.ts";
 import { encodeRecord } from "./record.ts";
-import { cleanUp, type Recovered, recoveringLog, type SegmentSpan, type WalState } from "./recovery.ts";
-import { beginSegment, type SegmentEnd, segmentName } from "./segment.ts";
+import { cleanUp, type Recovered, recoveringLog, removal, type WalState } from "./recovery.ts";
+import { beginSegment, type SegmentEnd, type SegmentSpan, segmentName } from "./segment.ts";
 import { snapshotName, temporaryNameOf, writeSnapshotFile } from "./snapshot-file.ts";
 import { SyncedMark } from "./synced-mark.ts";
 
 const DEFAULT_SEGMENT_BYTES = 16 * 1024 * 1024;
+/** The share of a segment that one read fetches, unless a record is larger. */
+const READ_SHARE = 1 / 16;
 
 export interface WalOptions {
   readonly identity: Identity;
@@ -68,11 +71,13 @@ export interface OpenedWal {
   readonly recovered: Recovered;
   /** Perform these first, before relying on anything recovered. */
   readonly repairs: Work;
+  /** The number of obsolete segments that were not read. The repairs delete them before they need any space. */
+  readonly skippedSegments: number;
 }
 
 /**
- * An open log. At most one append (`append`) and one background task (`saveSnapshot` or `background`) may be in flight
- * at a time.
+ * An open log. At most one append (`append`) and one background task (`saveSnapshot`, `background` or `read`) may be
+ * in flight at a time. A segment is therefore never deleted during a read.
  */
 export class Wal {
   private readonly identity: Identity;
@@ -112,13 +117,17 @@ export class Wal {
   private inBackground = false;
   /** Snapshots or segments have become durable since `prune` last found nothing to remove. */
   private mayPrune = true;
+  /** See `retainAfter`. */
+  private retainedIndex = Number.POSITIVE_INFINITY;
+  /** The size of the segments that are being deleted. */
+  private pruningBytes = 0;
   /** The existing snapshot files. */
   private readonly snapshotFiles: Set<string>;
   private failure: string | undefined;
 
   private constructor(
     { identity, nonce, segmentBytes }: Required<WalOptions>,
-    past: Omit<WalState, "recovered" | "repairs">,
+    past: Omit<WalState, "recovered" | "repairs" | "skippedSegments">,
   ) {
     this.identity = identity;
     this.nonce = nonce;
@@ -148,8 +157,14 @@ export class Wal {
     const settings = { segmentBytes: DEFAULT_SEGMENT_BYTES, ...options };
     const past = yield* recoveringLog(disk, settings);
     const hasLog = "end" in past;
-    const { repairs, recovered, ...rest } = hasLog ? past : createLog(past.mark, { ...settings, names: disk.list() });
-    return { wal: new Wal(settings, rest), recovered, repairs: { operations: repairs, done: () => undefined } };
+    const state = hasLog ? past : createLog(past.mark, { ...settings, names: disk.list() });
+    const repairs = { operations: state.repairs, done: () => undefined };
+    return {
+      wal: new Wal(settings, state),
+      recovered: state.recovered,
+      repairs,
+      skippedSegments: state.skippedSegments,
+    };
   }
 
   get lastIndex(): LogIndex {
@@ -247,6 +262,32 @@ export class Wal {
     return { ...work, optional };
   }
 
+  /** Keeps the segments with the entries after `index`, even if snapshots cover them. Infinity or a restart ends this. */
+  retainAfter(index: LogIndex): void {
+    if (index > this.retainedIndex) this.mayPrune = true;
+    this.retainedIndex = index;
+  }
+
+  /** The disk space that `retainAfter(index)` would cost, or undefined if some of those entries are already deleted. */
+  bytesToRetain(index: LogIndex): number | undefined {
+    const first = this.segmentAfter(index);
+    if (first < 0) return undefined;
+    return fileBytesOf(this.segments.slice(first, this.countObsolete(this.durable.compactedIndex)));
+  }
+
+  /** The size of the obsolete segments, whether they are retained or about to be deleted. */
+  get reclaimableBytes(): number {
+    return this.pruningBytes + fileBytesOf(this.segments.slice(0, this.countObsolete(this.durable.compactedIndex)));
+  }
+
+  /** Returns the background work of a reader's next step. The reader's next entry must be durable and retained. */
+  read(reader: LogReader, onResult: (result: ReadResult) => void): Work {
+    const first = this.segmentAfter(reader.nextIndex - 1);
+    assert(first >= 0, "only retained entries are read");
+    const operation = reader.nextRead(this.segments.slice(first), Math.ceil(READ_SHARE * this.segmentBytes));
+    return this.backgroundWork([operation], () => onResult(reader.decode(operation)));
+  }
+
   /** Whether a saved snapshot still has to be recorded in the log. If so, call `append`, even without batches. */
   get isAppendDue(): boolean {
     return this.due.length > 0;
@@ -333,9 +374,10 @@ export class Wal {
     const number = this.lastSegment + 1;
     const { sequence: firstSequence, chain } = this.end;
     const header = { identity: this.identity, nonce: this.nonce, number, firstSequence, chain };
-    const { bytes, end } = beginSegment([...previous.items, ...items], header);
+    const { bytes, start, end } = beginSegment([...previous.items, ...items], header);
+    const fileBytes = Math.max(this.segmentBytes, bytes.length);
     this.end = end;
-    this.segments = [...this.segments, { number, startIndex: previous.lastIndex }];
+    this.segments = [...this.segments, { number, startIndex: previous.lastIndex, start, fileBytes }];
     const to = segmentName(number);
     this.openSegment = to;
     if (this.spare === "ready") {
@@ -344,8 +386,7 @@ export class Wal {
     }
     if (this.spare === "skipped") this.spare = "none";
     const from = `${to}.new`;
-    const length = Math.max(this.segmentBytes, bytes.length);
-    return [{ type: "create", name: from, length }, ...writeAndRename(bytes, { from, to })];
+    return [{ type: "create", name: from, length: fileBytes }, ...writeAndRename(bytes, { from, to })];
   }
 
   private *withSnapshots(
@@ -365,6 +406,21 @@ export class Wal {
     return this.segments.at(-1)?.number ?? 0;
   }
 
+  /**
+   * Returns the position in `segments` of the last durable segment that starts at or before `index`, or -1 if there is
+   * none. Earlier segments have none of the log's entries after `index`.
+   */
+  private segmentAfter(index: LogIndex): number {
+    return this.segments.findLastIndex(({ number, startIndex }) => {
+      return number <= this.lastDurableSegment && startIndex <= index;
+    });
+  }
+
+  /** The number of segments that are obsolete if only the entries after `index` are needed. */
+  private countObsolete(index: LogIndex): number {
+    return Math.max(0, this.segmentAfter(index));
+  }
+
   private backgroundWork(operations: Iterable<DiskOperation>, done: () => void): Work {
     this.requireAlive();
     assert(!this.inBackground, "one piece of background work at a time");
@@ -376,15 +432,12 @@ export class Wal {
     return { operations, done: onDone };
   }
 
-  /** Deletes segments that the oldest kept snapshot replaces, and snapshots that aren't kept. */
+  /** Deletes segments that the oldest kept snapshot replaces, unless retained, and snapshots that aren't kept. */
   private prune(): Work | undefined {
     if (!this.mayPrune) return undefined;
     const { compactedIndex } = this.durable;
-    // Find the last durable segment that starts within the compacted entries. All segments before it are obsolete.
-    const firstKept = this.segments.findLastIndex(({ number, startIndex }) => {
-      return number <= this.lastDurableSegment && startIndex <= compactedIndex;
-    });
-    const removed = this.segments.slice(0, Math.max(0, firstKept));
+    const obsoleteCount = this.countObsolete(Math.min(compactedIndex, this.retainedIndex));
+    const removed = this.segments.slice(0, obsoleteCount);
     const unrecorded = this.due.filter((item) => item.type === "compacted");
     const needed = new Set([...this.durable.snapshots, ...this.position.snapshots, ...unrecorded].map(snapshotName));
     const snapshots = [...this.snapshotFiles].filter((name) => !needed.has(name));
@@ -394,8 +447,10 @@ export class Wal {
     this.segments = this.segments.slice(removed.length);
     for (const name of snapshots) this.snapshotFiles.delete(name);
     const names = [...removed.map(({ number }) => segmentName(number)), ...snapshots];
-    const operations: DiskOperation[] = names.map((name) => ({ type: "remove", name }));
-    return this.backgroundWork([...operations, { type: "sync-directory" }], () => undefined);
+    this.pruningBytes = fileBytesOf(removed);
+    return this.backgroundWork(removal(names), () => {
+      this.pruningBytes = 0;
+    });
   }
 
   /** Fills the next segment with zeros. */
@@ -430,17 +485,18 @@ function createLog(
   const to = segmentName(1);
   const from = `${to}.new`;
   const header = { identity, nonce, number: 1, firstSequence: 1, chain: 0 };
-  const { bytes, end } = beginSegment(position.items, header);
+  const { bytes, start, end } = beginSegment(position.items, header);
+  const fileBytes = Math.max(segmentBytes, bytes.length);
   const repairs: DiskOperation[] = [
     ...cleanUp(names, { firstSegment: 1, snapshots: [] }),
     ...markOperations,
-    { type: "create", name: from, length: Math.max(segmentBytes, bytes.length) },
+    { type: "create", name: from, length: fileBytes },
     ...writeAndRename(bytes, { from, to }),
     ...mark.raise(1),
   ];
   const nothing = { hardState: undefined, snapshot: undefined, entries: [], tornBytes: 0, damagedSnapshots: [] };
-  const segments = [{ number: 1, startIndex: 0 }];
-  return { recovered: { ...nothing, created: true }, mark, position, segments, end, repairs };
+  const segments = [{ number: 1, startIndex: 0, start, fileBytes }];
+  return { recovered: { ...nothing, created: true }, mark, position, segments, end, repairs, skippedSegments: 0 };
 }
 
 /** Writes the beginning of a file under another name, syncs it, and renames it. */
@@ -454,6 +510,10 @@ function writeAndRename(
     { type: "rename", from, to },
     { type: "sync-directory" },
   ];
+}
+
+function fileBytesOf(segments: readonly SegmentSpan[]): number {
+  return segments.reduce((sum, { fileBytes }) => sum + fileBytes, 0);
 }
 
 function installed(snapshot: Snapshot): Item {

@@ -152,8 +152,9 @@ export const shellBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: WAL,
-        find: "const removed = this.segments.slice(0, Math.max(0, firstKept));",
-        replace: "const removed = this.segments.slice(0, Math.min(this.segments.length - 1, firstKept + 1));",
+        find: "const removed = this.segments.slice(0, obsoleteCount);",
+        replace:
+          "const removed = this.segments.slice(0, Math.min(this.segments.length - 1, this.segmentAfter(compactedIndex) + 1));",
       },
     ],
     kind: "D",

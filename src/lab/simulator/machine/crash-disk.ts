@@ -1,6 +1,6 @@
 // An in-memory disk that simulates power loss. Synced data survives, and so may any part of the unsynced data.
 import type { Prng } from "../../../base/index.ts";
-import { type DiskOperation, type DiskReader, StorageError } from "../../../db/wal/index.ts";
+import { type DiskOperation, type DiskReader, type ReadOperation, StorageError } from "../../../db/wal/index.ts";
 
 export const DISK_SECTOR_BYTES = 512;
 
@@ -66,6 +66,8 @@ export class CrashDisk implements DiskReader {
         return write(this.#file(operation.name), operation);
       case "sync":
         return sync(this.#file(operation.name));
+      case "read":
+        return this.#readInto(operation);
       case "rename":
         return this.#changeName({ removedName: operation.from, name: operation.to, file: this.#file(operation.from) });
       case "remove":
@@ -124,6 +126,13 @@ export class CrashDisk implements DiskReader {
     const file = this.#names.get(name);
     if (file === undefined) throw new StorageError(`no such file: ${name}`);
     return file;
+  }
+
+  #readInto(operation: ReadOperation): void {
+    const { name, at, into } = operation;
+    const file = this.#names.get(name);
+    if (file === undefined) operation.error = "no such file";
+    else into.set(file.bytes.subarray(at, at + into.length));
   }
 
   #changeName(change: NameChange): void {
