@@ -1,6 +1,6 @@
 // The settings of a member, and their translation to replica options.
 import type { MemberId, Prng } from "../../base/index.ts";
-import { nodeIdOf, type ReplicaLimits, type ReplicaOptions } from "../replica/index.ts";
+import { nodeIdOf, REPLAY_WINDOW_BYTES, type ReplicaLimits, type ReplicaOptions } from "../replica/index.ts";
 
 /** The mode of automatic compaction. */
 export type AutoCompaction =
@@ -121,6 +121,7 @@ export function replicaOptions(
       logBytesMax: config.logBytesMax ?? writeBytes,
       ...(config.logBytesMax !== undefined && { singleMemberLogBytesMax: config.logBytesMax }),
       unflushedBytesMax: writeBytes,
+      replayWindowBytes: Math.min(REPLAY_WINDOW_BYTES, writeBytes),
       pendingBytesMax: Math.max(writeBytes, commandBytesMax), // the largest command must fit
       snapshotCount,
       learnersMax,

@@ -55,6 +55,8 @@ export interface MemberStorage extends ReplicaStorage {
   readonly notes: NoteFiles;
   /** The file for lease expiry times (duties/lease-note.ts). Set only for a member without peers and TCP ports. */
   readonly bootFile?: BootFile | undefined;
+  /** Measures the file system of the log, if that is not the file system of the engines. */
+  readonly logVolume?: Volume | undefined;
   openDisk(events: LogDiskEvents): LogDisk;
   /** Durably resets `needsCatchUp`. */
   markCaughtUp(): void;
@@ -100,11 +102,15 @@ export interface FreeSpace {
   readonly usableBytes: number;
 }
 
-export interface EngineMaintenance {
-  /** Returns the free space on the engines' file system. If the method is absent, space is unlimited. */
+/** A file system whose free space can be measured. */
+export interface Volume {
+  /** Returns the free space. If the method is absent, space is unlimited. */
   freeBytes?(): number;
-  /** Like `freeBytes`, but does not block. Engines whose `freeBytes` never blocks can omit it. */
+  /** Like `freeBytes`, but does not block. It can be omitted if `freeBytes` never blocks. */
   freeSpace?(): Promise<FreeSpace>;
+}
+
+export interface EngineMaintenance extends Volume {
   /** `checkpointBytes` is the part of `bytesOnDisk` that has yet to be allocated from the free disk space. */
   sizes(): { readonly bytesOnDisk: number; readonly bytesInUse: number; readonly checkpointBytes?: number };
   /** Returns unused space to the file system. Rejects if the copy would leave less than `reserveBytes` free. */

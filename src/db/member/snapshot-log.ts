@@ -10,11 +10,15 @@ const LIMIT_ADVICE: Readonly<Record<LogLimit["kind"], string>> = {
   size: "the size limit of the log in memory; raise --max-log-bytes on every member",
   memory:
     "the memory for log entries; raise the memory limit and the heap size (NODE_OPTIONS=--max-old-space-size) of every member",
-  disk: "the log's share of the free disk space; free up space on the volume of --data-dir, enlarge the volume",
+  disk: "the log's share of the free disk space; free up space on the volume of --data-dir, enlarge the volume (and that of --wal-dir, if it is separate)",
+  store:
+    "the size of the store, so the follower's link or disk is slower than the writes; give the follower a faster connection or disk",
 };
 
 const DOES_NOT_FIT =
   "cannot catch up: not enough free space for the leader's snapshot, which needs the size of the leader's store (see keelson endpoint status) plus 40 MiB; free up space or enlarge the volume";
+const UNREADABLE =
+  "a follower will need another snapshot, because the log entries that were retained for it are unreadable; check this member's disk";
 const SKIPPED = "log compaction is postponed, because the disk has no space for a snapshot file; free up disk space";
 
 /**
@@ -59,6 +63,10 @@ export function withSnapshotLog(
         { peer, limit: limit.kind, limitBytes: Math.floor(limit.bytes) },
         `a follower will need another snapshot, because the writes during its catch-up exceeded ${LIMIT_ADVICE[limit.kind]}, or reduce the write rate`,
       );
+    },
+    logUnreadable(damage) {
+      observer?.logUnreadable?.(damage);
+      log.warn({ damage }, UNREADABLE);
     },
     snapshotDoesNotFit(space) {
       observer?.snapshotDoesNotFit?.(space);

@@ -1,10 +1,12 @@
 // Schedules the disk work that runs concurrently with log appends: saving snapshots so that the log can be compacted,
-// deleting old WAL segments, preallocating the next segment (the "spare"), and advancing the synced mark, which records
-// how much of the WAL is known to be durable. Requests do not wait for this work unless the disk is nearly full.
+// deleting old WAL segments, preallocating the next segment (the "spare"), advancing the synced mark, which records how
+// much of the WAL is known to be durable, and reading old entries for followers. Requests do not wait for this work
+// unless the disk is nearly full.
 import { assert } from "../../base/index.ts";
 import { COMMIT_BYTES, CONCURRENT_SEGMENTS } from "../mvcc/index.ts";
 import type { Wal, Work } from "../wal/index.ts";
-import type { LogCompactor, StoreInUse } from "./snapshots/log-compactor.ts";
+import type { StoreInUse } from "./snapshots/log-compactor.ts";
+import type { Snapshots } from "./snapshots/snapshots.ts";
 
 /**
  * How often the synced mark advances while the log is busy. Recovery never mistakes corruption before the mark for a
@@ -12,16 +14,18 @@ import type { LogCompactor, StoreInUse } from "./snapshots/log-compactor.ts";
  */
 const MARK_INTERVAL_MS = 1000;
 
+type LogParts = Pick<Snapshots, "compactor" | "retention" | "archive">;
+
 export class Background {
   private readonly wal: Wal;
-  private readonly compactor: LogCompactor;
+  private readonly log: LogParts;
   /** The running work. `work.done` notifies the WAL; for a snapshot, the outer `done` then notifies the compactor. */
   private inFlight: { readonly work: Work; readonly done?: () => void } | undefined;
   private markedAt: number;
 
-  constructor(wal: Wal, compactor: LogCompactor, now: number) {
+  constructor(wal: Wal, log: LogParts, now: number) {
     this.wal = wal;
-    this.compactor = compactor;
+    this.log = log;
     this.markedAt = now;
   }
 
@@ -31,8 +35,13 @@ export class Background {
    */
   start(state: StoreInUse, { idle, now }: { readonly idle: boolean; readonly now: number }): Work | undefined {
     if (this.inFlight !== undefined) return undefined;
-    this.inFlight = this.compactor.start(state);
-    if (this.inFlight === undefined) this.inFlight = this.maintainLog(state, { idle, now });
+    const { compactor, retention, archive } = this.log;
+    retention.update();
+    this.inFlight = compactor.start(state);
+    // While reads follow one another, an idle log must not sync its mark between every two of them.
+    this.inFlight ??= this.maintainLog(state, { idle: idle && !archive.isReadDue, now });
+    // Reads come last, so that an append never has to create a segment because of them.
+    this.inFlight ??= this.readArchive();
     return this.inFlight?.work;
   }
 
@@ -51,9 +60,14 @@ export class Background {
     const hasRoom = freeBytes > this.wal.nextSegmentBytes + COMMIT_BYTES;
     // The log needs two segments when it rolls over, so it keeps the space of the last one that trimming has freed.
     // Otherwise, unlimited writes could fill that space, and a restart would have nothing to reclaim for its replay.
-    const keepsFreedSpace = this.compactor.hasFreedSecondSegment;
+    const keepsFreedSpace = this.log.compactor.hasFreedSecondSegment;
     const work = this.wal.background(keepsFreedSpace ? { isMarkDue, isSpareDue: true } : { isMarkDue, hasRoom });
     if (isMarkDue) this.markedAt = now;
+    return work === undefined ? undefined : { work };
+  }
+
+  private readArchive(): { readonly work: Work } | undefined {
+    const work = this.log.archive.startRead();
     return work === undefined ? undefined : { work };
   }
 

@@ -32,6 +32,7 @@ export {
   limitsOf,
   memberIdOf,
   nodeIdOf,
+  REPLAY_WINDOW_BYTES,
   type ReplicaLimits,
   type ReplicaOptions,
   type ReplicaStorage,

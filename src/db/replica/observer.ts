@@ -10,8 +10,11 @@ export interface SnapshotTransfer {
 
 /** A limit on the log that a leader retains for its followers. */
 export interface LogLimit {
-  /** "size": `logBytesMax`; "memory": the heap for the entries' objects; "disk": a share of the free disk space. */
-  readonly kind: "size" | "memory" | "disk";
+  /**
+   * "size": `logBytesMax`; "memory": the heap for the entries' objects; "disk": a share of the free disk space; "store":
+   * the size of the store. The first two limit only the entries in memory, and so don't normally end a catch-up.
+   */
+  readonly kind: "size" | "memory" | "disk" | "store";
   readonly bytes: number;
 }
 
@@ -22,7 +25,9 @@ export type RareLimit =
   | "deletion budget"
   | "store backlog"
   | "single-member log"
-  | "log on disk";
+  | "log on disk"
+  | "log read back"
+  | "replay window";
 
 /**
  * Receives a replica's events. The methods must not call the replica. `applying` and `applied` run for every write, so
@@ -47,6 +52,8 @@ export interface ReplicaObserver {
   skippedSnapshot?(): void;
   /** The writes during a follower's catch-up exceeded `limit`, so the follower will need another snapshot. */
   catchUpOverrun?(follower: NodeId, limit: LogLimit): void;
+  /** Entries that were retained in the WAL are unreadable, so the followers that need them will get a snapshot. */
+  logUnreadable?(damage: string): void;
   /** This follower has rejected the leader's store for lack of disk space. The store's full size is unknown. */
   snapshotDoesNotFit?(space: { readonly neededBytesMin: number; readonly freeBytes: number }): void;
   /** A limit has divided, delayed or triggered work. The simulator counts these events. */

@@ -18,6 +18,9 @@ import type { ClockState } from "./leases/cluster-clock.ts";
 import type { KnownExpiry } from "./leases/lease-clock.ts";
 import type { ReplicaObserver } from "./observer.ts";
 
+/** An estimate of the heap that a log entry's objects use. For a small entry, this is more than its encoded size. */
+export const ENTRY_HEAP_BYTES = 256;
+
 /** The limits beyond which a member rejects writes that need space. */
 export interface SpaceLimits {
   /** The store size in bytes at which puts are rejected and the NOSPACE alarm is raised. 0 means no limit. */
@@ -37,8 +40,10 @@ export interface ReplicaLimits extends SpaceLimits {
   /** The maximum number and total size of pending proposals. Further proposals are rejected. */
   readonly pendingProposalsMax: number;
   readonly pendingBytesMax: number;
-  /** The maximum size of the log entries in memory. A larger log is compacted even if followers need its entries. */
+  /** The maximum size of the log entries in memory. Followers that need older entries are served from the WAL. */
   readonly logBytesMax: number;
+  /** The maximum size of the entries from the WAL that were sent to a follower, but are not yet durable in its store. */
+  readonly replayWindowBytes: number;
   /** A lower limit that applies while the cluster has a single member, which retains entries for no follower. */
   readonly singleMemberLogBytesMax: number;
   /** The log may have this size however little disk space is free. */
@@ -93,12 +98,16 @@ export interface ReplicaLimits extends SpaceLimits {
   readonly announcedEventsMax: number;
 }
 
+/** The default of `replayWindowBytes`, which is also the size of Raft's window. */
+export const REPLAY_WINDOW_BYTES = 16 * 1024 * 1024;
+
 const DEFAULT_LIMITS: ReplicaLimits = {
   pendingProposalsMax: 16_384,
   pendingBytesMax: 128 * 1024 * 1024,
   quotaBytes: 2 * 1024 * 1024 * 1024,
   memoryBytesMax: 0,
   logBytesMax: 128 * 1024 * 1024,
+  replayWindowBytes: REPLAY_WINDOW_BYTES,
   singleMemberLogBytesMax: 16 * 1024 * 1024,
   diskLogBytesMin: DISK_LOG_BYTES_MIN,
   unflushedBytesMax: 128 * 1024 * 1024,

@@ -19,7 +19,7 @@ import {
   type Term,
 } from "../../raft/index.ts";
 import { type AuthState, authBucketsOf } from "../auth/index.ts";
-import type { Backup, BackupTime, LeaseId, WatchableStore } from "../mvcc/index.ts";
+import { type Backup, type BackupTime, type LeaseId, retainedBytesMax, type WatchableStore } from "../mvcc/index.ts";
 import type { StorageError, Wal, Work } from "../wal/index.ts";
 import { AppliedState } from "./applied-state.ts";
 import { Applier, type ApplyListener } from "./applier.ts";
@@ -155,7 +155,7 @@ export class Replica {
       options.observer,
     );
     this.maintenance = maintenance;
-    this.background = new Background(wal, this.snapshots.compactor, now);
+    this.background = new Background(wal, this.snapshots, now);
     const applier = new Applier(this.context, this.writes, this.applyListener());
     this.applier = applier;
     this.machine = {
@@ -215,7 +215,7 @@ export class Replica {
       case "StoreChunk":
         return receiver.receive(message);
       case "StoreChunkResponse":
-        return sender.receive(message);
+        return this.snapshots.responded(message);
       case "InstallSnapshot":
         // The store itself arrives earlier, in StoreChunk messages. `adapt` makes the snapshot refer to the local copy.
         this.node.step(receiver.adapt(message), now);
@@ -377,14 +377,16 @@ export class Replica {
   /**
    * Reports a measurement of the disk. `reportedBytes` is the file system's own figure. `freeBytes` is what remains
    * after the writes in flight, and limits the log and compactions. `roomBytes` is how much the store may still grow; a
-   * larger write is rejected as if it exceeded the quota.
+   * larger write is rejected as if it exceeded the quota. `retainableBytes` limits the segments retained for followers.
    */
   setDiskSpace(space: {
     readonly freeBytes: number;
     readonly roomBytes: number;
     readonly reportedBytes?: number;
+    readonly retainableBytes?: number;
   }): void {
-    const { freeBytes, roomBytes, reportedBytes = freeBytes } = space;
+    const { freeBytes, roomBytes, reportedBytes = freeBytes, retainableBytes = retainedBytesMax(freeBytes) } = space;
+    this.snapshots.retention.diskBytesMax = retainableBytes;
     this.reportedBytes = reportedBytes;
     this.freeBytes = freeBytes;
     this.maintenance.setFreeBytes(freeBytes);
@@ -579,7 +581,7 @@ export class Replica {
     return this.writes.quota;
   }
   /** The disk space requirements of the WAL. */
-  get logNeeds(): Pick<Wal, "reserveBytes" | "nextSegmentBytes" | "isPreparingSpare"> {
+  get logNeeds(): Pick<Wal, "reserveBytes" | "nextSegmentBytes" | "isPreparingSpare" | "reclaimableBytes"> {
     return this.wal;
   }
   /** The bytes of this member's proposals and of applied writes that the store's file doesn't have yet. */
@@ -758,7 +760,7 @@ export class Replica {
   }
 
   private startBackground(): Work | undefined {
-    if (!this.isBackgroundDue) return undefined;
+    if (!this.isBackgroundDue && !this.snapshots.archive.isReadDue) return undefined;
     this.isBackgroundDue = false;
     const { durableAppliedIndex: durableIndex, revision } = this.watchable.store;
     // An empty store is at revision 1, and each entry adds at most one. A higher revision means that data predates the

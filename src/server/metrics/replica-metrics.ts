@@ -143,7 +143,7 @@ function measureSnapshots(registry: Registry, now: () => number): ReplicaObserve
     registers: [registry],
   });
   // Prometheus sees the first increase only if the series already exists.
-  for (const limit of ["size", "memory", "disk"]) overruns.inc({ limit }, 0);
+  for (const limit of ["size", "memory", "disk", "store"]) overruns.inc({ limit }, 0);
   let savingSince = 0;
   return {
     catchUpOverrun: (_follower, { kind }) => overruns.inc({ limit: kind }),

@@ -24,7 +24,7 @@ import {
   type Work,
 } from "../../db/wal/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
-import { dataLayout, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
+import { type DataLayout, dataLayout, type MemberIdentity, type MemberRecord } from "../identity/index.ts";
 import { LostLogError } from "./damage.ts";
 import { openNotes } from "./note-files.ts";
 
@@ -44,8 +44,15 @@ export interface StorageAdapters {
   openLog(directory: string): LogFiles;
   openEngines(
     directory: string,
-    options: { readonly identity: Identity; readonly onFailure: (error: StorageError) => void },
+    options: {
+      readonly identity: Identity;
+      readonly onFailure: (error: StorageError) => void;
+      /** The space that the engines' file system gains if the log gives up the segments that it retains. */
+      readonly reclaimableBytes?: () => number;
+    },
   ): MemberStorage["engines"] & { close(): Promise<void> };
+  /** Returns the file system of the log if the store is on another one. Both directories must exist. */
+  separateLogVolume?(layout: Pick<DataLayout, "wal" | "store">): MemberStorage["logVolume"];
   /** Throws StorageError if the directory has too little free space to run a member. */
   requireFreeSpace(directory: string): void;
   /** Replaces a small file atomically and durably, without blocking the event loop. */
@@ -93,7 +100,7 @@ export async function openDataFiles(
   const { scheduler, capacityBytes, segmentBytes } = adapters;
   const disk = resources.adopt(adapters.openLog(layout.wal), (opened) => opened.close());
   const nonce = runtime.randomBytes(4).readUInt32LE();
-  const { wal, recovered, repairs } = await scheduler.runTimeSliced(
+  const { wal, recovered, repairs, skippedSegments } = await scheduler.runTimeSliced(
     Wal.opening(disk, {
       identity: { clusterId, memberId },
       nonce,
@@ -104,14 +111,19 @@ export async function openDataFiles(
     throw new LostLogError(
       `the log of this member is missing from ${layout.wal}; without it, acknowledged writes can be lost. Check --wal-dir, and that its disk is mounted. ${RECOVERY_ADVICE}`,
     );
+  // Segments that were retained for a follower must not count against a full disk, and the repairs delete them.
+  const repairsFreeSpace = skippedSegments > 0;
+  if (repairsFreeSpace) await disk.perform(repairs);
   if (identity.logCreated) for (const directory of [layout.wal, layout.store]) adapters.requireFreeSpace(directory);
-  await disk.perform(repairs);
+  if (!repairsFreeSpace) await disk.perform(repairs);
   const engineFailure = Promise.withResolvers<StorageError>();
   const engines = adapters.openEngines(layout.store, {
     identity: { clusterId, memberId },
     onFailure: engineFailure.resolve,
+    reclaimableBytes: () => (logVolume === undefined ? wal.reclaimableBytes : 0),
   });
   resources.defer(() => engines.close());
+  const logVolume = adapters.separateLogVolume?.(layout);
   const recoveryInput = { wal, recovered, firstMembers, engines, capacityBytes };
   const opened = await scheduler.runTimeSliced(recoveringStore(recoveryInput));
   const isForced = standingOf(identity, config) === "forcing" && !recovered.created;
@@ -135,6 +147,7 @@ export async function openDataFiles(
     engineFailure: engineFailure.promise,
     notes: resources.use(openNotes(layout.member, { files, adapters })),
     takeStore: () => pendingStores.pop(),
+    logVolume,
     openDisk: (events) => disk.openDisk(events),
     markCaughtUp: () => record.caughtUp(),
     markRemoved: () => record.removed(),

@@ -1,7 +1,9 @@
 // The storage adapters of a server: the log and the store in real files.
+import { statSync } from "node:fs";
 import { DiskShell, EngineDirectory, NodeDisk, OpenViews, replaceFile } from "../../db/adapters/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
 import { isEngineName } from "../../db/replica/index.ts";
+import { freeBytes, freeSpace } from "../../platform/files/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
 import { processHost } from "../process-host.ts";
 import type { StorageAdapters } from "./data-files.ts";
@@ -25,9 +27,13 @@ export function nodeStorage(onCommit: (seconds: number) => void, log: Pick<Event
         close: () => disk.close(),
       };
     },
-    openEngines(directory, options) {
-      const views = new OpenViews(({ message }) => log.warn({ reason: message }, TRANSFERS_ABORTED));
+    openEngines(directory, { reclaimableBytes, ...options }) {
+      const views = new OpenViews(({ message }) => log.warn({ reason: message }, TRANSFERS_ABORTED), reclaimableBytes);
       return new EngineDirectory(directory, { ...options, ownsName: isEngineName, onCommit, views });
+    },
+    separateLogVolume({ wal, store }) {
+      if (statSync(wal).dev === statSync(store).dev) return undefined;
+      return { freeBytes: () => freeBytes(wal), freeSpace: () => freeSpace(wal) };
     },
     requireFreeSpace,
     replaceFile,

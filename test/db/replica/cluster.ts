@@ -190,7 +190,12 @@ export class Cluster {
 
   /** The number of snapshots that members have installed from a leader. */
   get snapshotsInstalled(): number {
-    return this.#world.coverage.counts()["store taken over from the leader"] ?? 0;
+    return this.countOf("store taken over from the leader");
+  }
+
+  /** How often a situation of the simulator's coverage has occurred. */
+  countOf(situation: string): number {
+    return this.#world.coverage.counts()[situation] ?? 0;
   }
 
   /** The number of crashes that the schedule has injected. */

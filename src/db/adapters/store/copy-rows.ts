@@ -2,14 +2,20 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { messageOf } from "../../../base/index.ts";
 import { requireFreeBytes } from "../../../platform/files/index.ts";
-import { COMMIT_BYTES, type EngineReader, type Row, TABLES, type Table, type Write } from "../../mvcc/index.ts";
+import {
+  COMMIT_BYTES,
+  type EngineReader,
+  type Row,
+  STORE_COPY_FACTOR,
+  TABLES,
+  type Table,
+  type Write,
+} from "../../mvcc/index.ts";
 import { CorruptionError } from "../../wal/index.ts";
 import type { FileBuilder, FileFormat } from "./store-file.ts";
 
 /** The limits of one batch of rows. They bound both memory and the time spent reading in one event loop iteration. */
 const BATCH = { bytesMax: 2 * 1024 * 1024, rowsMax: 10_000 };
-/** Allows for interior pages, and for the pages that the transactions of a copy replace. */
-const COPY_FACTOR = 1.1;
 
 interface CopyProgress {
   /** The size of the pages that hold the rows to copy. */
@@ -22,7 +28,7 @@ interface CopyProgress {
 
 /** Throws ENOSPC unless the rest of a copy fits. Call it before each transaction, because other files grow too. */
 export function requireSpaceForCopy(directory: string, { dataBytes, writtenBytes, reserveBytes }: CopyProgress): void {
-  const copyBytes = Math.max(COPY_FACTOR * dataBytes, writtenBytes);
+  const copyBytes = Math.max(STORE_COPY_FACTOR * dataBytes, writtenBytes);
   requireFreeBytes(directory, copyBytes + COMMIT_BYTES + reserveBytes, { writtenBytes });
 }
 

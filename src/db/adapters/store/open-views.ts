@@ -20,9 +20,12 @@ interface ViewState {
 export class OpenViews {
   private readonly views = new Map<DiskView, ViewState>();
   private readonly onAbort: ((error: ViewAbortedError) => void) | undefined;
+  private readonly reclaimableBytes: () => number;
 
-  constructor(onAbort?: (error: ViewAbortedError) => void) {
+  /** `reclaimableBytes` is the space that the log gives up when the disk runs low. It counts as free. */
+  constructor(onAbort?: (error: ViewAbortedError) => void, reclaimableBytes = (): number => 0) {
     this.onAbort = onAbort;
+    this.reclaimableBytes = reclaimableBytes;
   }
 
   add(view: DiskView, source: Omit<ViewState, "status">): void {
@@ -63,7 +66,7 @@ export class OpenViews {
       if (status === "deleted") retained.deletedBytes += file.sizes().bytesOnDisk + file.viewGrowthBytes();
       else retained.growthBytes += file.viewGrowthBytes();
     }
-    const freeBytes = freeBytesAfterCheckpoint(writtenFile);
+    const freeBytes = freeBytesAfterCheckpoint(writtenFile) + this.reclaimableBytes();
     const isThreat = transaction.some(addsRecords) ? threatensDisk : threatensDiskWhileDeleting;
     if (!isThreat(retained, freeBytes)) return;
     const retainedMib = Math.ceil((retained.growthBytes + retained.deletedBytes) / MIB);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { defragmentEngines } from "./defragment-engines.ts";
 
 test("a defragmentation leaves space for the next log segment only while the log is growing", async () => {
-  const logNeeds = { reserveBytes: 16, nextSegmentBytes: 16, isPreparingSpare: false };
+  const logNeeds = { reclaimableBytes: 0, reserveBytes: 16, nextSegmentBytes: 16, isPreparingSpare: false };
   const replica = { logNeeds, appendedBytes: 100, unstoredBytes: 0, lastIndex: 5, appliedIndex: 5 };
   const reserves: unknown[] = [];
   const defragment = async (reserveBytes?: () => number): Promise<void> => {

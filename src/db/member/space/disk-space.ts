@@ -21,6 +21,7 @@ import { sleep } from "../sleep.ts";
 import { FreeSpaceQuery } from "./free-space-query.ts";
 import type { LoopAccess, SpaceParts } from "./parts.ts";
 import { diskPressure } from "./pressure.ts";
+import { RetentionSpace } from "./retention-space.ts";
 
 const MIB = 1024 * 1024;
 /** Space reserved per live key for its tombstone, because deletions and expirations cannot be rejected. */
@@ -30,6 +31,8 @@ const STORE_COPIES = 2;
 /** The total disk space that a write needs, as a multiple of its size. The log holds one more copy. */
 const WRITE_FACTOR = STORE_COPIES + 1;
 const MEASURE_MS = 1000;
+/** The interval while the log retains segments for a follower, so that it releases them before the disk fills up. */
+const RETENTION_MEASURE_MS = 100;
 const FLUSH_POLL_MS = 2;
 /** How long a shutdown keeps measuring the disk for a compaction. */
 const SHUTDOWN_MS = 5000;
@@ -45,6 +48,7 @@ export class DiskSpace {
   freeBytes = Number.POSITIVE_INFINITY;
   private readonly parts: Parts;
   private readonly query: FreeSpaceQuery;
+  private readonly retention: RetentionSpace;
   private readonly limitsWrites: boolean;
   /** How much more data the store can hold, counting both free disk space and the free pages in its file. */
   private roomBytes = Number.POSITIVE_INFINITY;
@@ -80,7 +84,8 @@ export class DiskSpace {
     this.parts = parts;
     this.limitsWrites = limitsWrites;
     if (!limitsWrites) parts.replica.deletionBudget.floorBytes = COMPACTION_FLOOR_BYTES_MIN;
-    this.query = new FreeSpaceQuery(parts);
+    this.query = new FreeSpaceQuery(parts.storage.engines, parts);
+    this.retention = new RetentionSpace(parts);
     this.measure({ mayBlock: true });
   }
 
@@ -97,7 +102,8 @@ export class DiskSpace {
     const { member, clock, storage } = this.parts;
     if (storage.engines.freeBytes === undefined) return;
     const { measured } = this;
-    const isOld = clock.now() - measured.atMs >= MEASURE_MS;
+    const isRetaining = this.retention.isInUse;
+    const isOld = clock.now() - measured.atMs >= (isRetaining ? RETENTION_MEASURE_MS : MEASURE_MS);
     // A compaction can hide the growth of the store, but not that of the log.
     const grownBytes = Math.max(
       member.watchable.store.sizeBytes - measured.sizeBytes,
@@ -109,7 +115,8 @@ export class DiskSpace {
     // Another program may have just filled the disk, and a compaction can use all that is left within milliseconds.
     if (isCompacting && !this.wasCompacting) this.invalidate();
     const isOutdated = this.outdatedAtMs !== undefined;
-    if (isHolding || isOutdated || hasGrown || (isOld && mayHaveChanged)) this.measure({ mayBlock: isHolding });
+    if (isHolding || isOutdated || hasGrown || (isOld && (mayHaveChanged || isRetaining)))
+      this.measure({ mayBlock: isHolding });
     if (isCompacting || this.wasCompacting) this.parts.replica.deletionBudget.isSuspended = this.delaysCompaction;
     this.wasCompacting = isCompacting;
     // Delayed writes may be waiting for earlier writes to reach the disk (see `isBusy`), so commit those early.
@@ -236,7 +243,7 @@ export class DiskSpace {
     const { sizeBytes, flushedCommits, unflushedCommits } = store;
     const { appendedBytes, appliedIndex, unstoredBytes: inFlightBytes } = replica;
     const { nextSegmentBytes, reserveBytes } = replica.logNeeds;
-    const log = { nextSegmentBytes, reserveBytes };
+    const log = { nextSegmentBytes, reserveBytes, reclaimableBytes: this.retention.reclaimableBytes };
     const storeFile = storage.engines.sizes();
     const isSettled = store.pendingWrites === 0 && unflushedCommits === 0 && store.compaction === "done";
     const unmeasuredBefore = this.unmeasuredBytes;
@@ -247,6 +254,7 @@ export class DiskSpace {
       this.wasSettled = isSettled;
       this.update(space, { storeFile, log }, inFlightBytes);
     };
+    this.retention.measure();
     this.query.start(onResult, { mayBlock });
     if (this.query.isPending) this.parts.replica.deletionBudget.beginMeasurement(unflushedCommits);
   }
@@ -268,6 +276,7 @@ export class DiskSpace {
       reportedBytes: space.freeBytes,
       freeBytes: this.freeBytes,
       roomBytes: this.limitsWrites && this.isAlone ? roomBytes / WRITE_FACTOR : Number.POSITIVE_INFINITY,
+      retainableBytes: this.retention.bytesMax({ freeBytes: this.freeBytes, storeBytes: files.storeFile.bytesInUse }),
     });
   }
 }
@@ -292,6 +301,8 @@ interface DiskMeasurement {
     readonly nextSegmentBytes: number;
     /** The space that must be kept free for that segment now. */
     readonly reserveBytes: number;
+    /** The space of segments that are kept only for followers. */
+    readonly reclaimableBytes: number;
   };
 }
 
@@ -313,7 +324,9 @@ function capacityOf(disk: DiskMeasurement, liveKeys: number): { roomBytes: numbe
 
 /** Computes `DiskSpace.used`. */
 function usageOf(disk: DiskMeasurement): number {
-  const { freeBytes, storeFile, log } = disk;
+  const { storeFile, log } = disk;
+  // The log gives up its retained segments first, so they must not cause a compaction of the history.
+  const freeBytes = disk.freeBytes + log.reclaimableBytes;
   // On a small disk the log's reserve can exceed the free space, so the store gets at least a quarter of that space.
   const availableBytes = Math.max(freeBytes / 4, freeBytes - log.reserveBytes);
   return diskPressure({ bytesInUse: storeFile.bytesInUse, roomBytes: availableBytes + freePageBytes(disk) });

@@ -2,21 +2,23 @@
 // run in the background. At most one is in flight, so a hung query occupies only one thread.
 import { type Clock, isSystemError } from "../../../base/index.ts";
 import { knownFreeBytes } from "../../replica/index.ts";
-import type { FreeSpace } from "../ports.ts";
-import type { LoopAccess, SpaceParts } from "./parts.ts";
+import type { FreeSpace, Volume } from "../ports.ts";
+import type { LoopAccess } from "./parts.ts";
 
 /** After a query that took this long, the next one must not block the event loop. */
 const SLOW_MS = 50;
 const UNLIMITED: FreeSpace = { freeBytes: Number.POSITIVE_INFINITY, usableBytes: Number.POSITIVE_INFINITY };
 
-type Parts = Pick<SpaceParts, "storage"> & LoopAccess & { readonly clock: Pick<Clock, "now"> };
+type Parts = LoopAccess & { readonly clock: Pick<Clock, "now"> };
 
 export class FreeSpaceQuery {
+  private readonly volume: Volume;
   private readonly parts: Parts;
   private state: "idle" | "pending" | "discarded" = "idle";
   private wasSlow = false;
 
-  constructor(parts: Parts) {
+  constructor(volume: Volume, parts: Parts) {
+    this.volume = volume;
     this.parts = parts;
   }
 
@@ -29,8 +31,8 @@ export class FreeSpaceQuery {
    * method returns, unless the previous query was slow. Otherwise it happens in an event of ReplicaLoop.
    */
   start(onResult: (space: FreeSpace) => void, { mayBlock }: { readonly mayBlock: boolean }): void {
-    const { clock, storage, handle } = this.parts;
-    const { engines } = storage;
+    const { volume } = this;
+    const { clock, handle } = this.parts;
     const startedAt = clock.now();
     const finish = (space: FreeSpace): void => {
       const isDiscarded = this.state === "discarded";
@@ -38,12 +40,12 @@ export class FreeSpaceQuery {
       this.wasSlow = clock.now() - startedAt >= SLOW_MS;
       if (!isDiscarded) onResult(space);
     };
-    if (engines.freeSpace === undefined || (mayBlock && !this.wasSlow)) {
-      const freeBytes = knownFreeBytes(engines);
+    if (volume.freeSpace === undefined || (mayBlock && !this.wasSlow)) {
+      const freeBytes = knownFreeBytes(volume);
       return finish({ freeBytes, usableBytes: freeBytes });
     }
     this.state = "pending";
-    engines.freeSpace().then(
+    volume.freeSpace().then(
       (space) => handle(() => finish(space)),
       (error) =>
         handle(() => {

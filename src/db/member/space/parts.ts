@@ -2,7 +2,7 @@
 import type { Clock } from "../../../base/index.ts";
 import type { Replica } from "../../replica/index.ts";
 import type { MemberConfig } from "../config.ts";
-import type { EngineMaintenance, EventLog, MemberObserver, NoteFiles } from "../ports.ts";
+import type { EngineMaintenance, EventLog, MemberObserver, NoteFiles, Volume } from "../ports.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
 
 export interface SpaceParts {
@@ -14,6 +14,7 @@ export interface SpaceParts {
   readonly storage: {
     readonly notes: NoteFiles;
     readonly engines: Pick<EngineMaintenance, "sizes" | "freeBytes" | "freeSpace">;
+    readonly logVolume?: Volume | undefined;
   };
   readonly log: Pick<EventLog, "info" | "warn">;
   readonly observer: MemberObserver;

@@ -20,6 +20,8 @@ export const VERSION_WITH = {
   removedIds: 2,
   automaticPromotion: 2,
   auth: 3,
+  /** Members report whether their own store is durable at an index. See snapshots/replay-window.ts. */
+  storeProbes: 3,
   tokenKeyRotation: 4,
   nameOnlyPublish: 4,
   keyTtls: KEY_LEASES_VERSION,

@@ -1,5 +1,7 @@
 // Tracks the followers for which a leader retains its log.
-import type { FollowerPosition, NodeId, RaftNode } from "../../../raft/index.ts";
+import type { FollowerPosition, LogIndex, NodeId, RaftNode } from "../../../raft/index.ts";
+import type { SnapshotSender } from "./snapshot-sender.ts";
+import type { WalArchive } from "./wal-archive.ts";
 
 /** A follower that is silent for this many election timeouts is presumed to be down. */
 const SILENT_TIMEOUTS_MAX = 2;
@@ -9,31 +11,67 @@ const SILENT_TIMEOUTS_MAX = 2;
  */
 const CATCH_UP_SILENT_TIMEOUTS_MAX = 30;
 
-export class ActiveFollowers {
-  private readonly node: RaftNode;
-  private readonly lagEntriesMax: number;
-  private catchingUp: readonly NodeId[] = [];
+export interface ActiveFollower extends FollowerPosition {
+  /**
+   * The index after which the follower needs the log. It differs from `index` during a transfer, because the store that
+   * is being sent is usually newer than Raft's snapshot. Undefined while the follower waits for a transfer to begin.
+   */
+  readonly resumeIndex: LogIndex | undefined;
+  readonly isCatchingUp: boolean;
+}
 
-  /** A follower has caught up when it is at most `lagEntriesMax` entries behind. */
-  constructor(node: RaftNode, lagEntriesMax: number) {
-    this.node = node;
+interface Parts {
+  readonly node: RaftNode;
+  readonly sender: Pick<SnapshotSender, "resumeIndexOf">;
+  readonly archive: Pick<WalArchive, "isServing">;
+}
+
+export class ActiveFollowers {
+  private readonly parts: Parts;
+  private readonly lagEntriesMax: number;
+  /** The result of the last poll. */
+  private active: readonly ActiveFollower[] = [];
+
+  /** A follower has caught up when it is at most `lagEntriesMax` entries behind, and they are all in memory. */
+  constructor(parts: Parts, lagEntriesMax: number) {
+    this.parts = parts;
     this.lagEntriesMax = lagEntriesMax;
   }
 
   /** Returns the followers that have responded recently, and updates `isCatchingUp`. */
-  poll(): readonly FollowerPosition[] {
-    const active = this.node.followerPositions.filter(({ id, silentTimeouts }) => {
+  poll(): readonly ActiveFollower[] {
+    const positions = this.parts.node.followerPositions.filter(({ id, silentTimeouts }) => {
       return silentTimeouts < (this.isCatchingUp(id) ? CATCH_UP_SILENT_TIMEOUTS_MAX : SILENT_TIMEOUTS_MAX);
     });
-    const caughtUpIndex = this.node.lastApplied - this.lagEntriesMax;
-    this.catchingUp = active
-      .filter(({ id, index, needsSnapshot }) => needsSnapshot || (this.isCatchingUp(id) && index < caughtUpIndex))
-      .map(({ id }) => id);
-    return active;
+    this.active = positions.map((position) => ({
+      ...position,
+      resumeIndex: this.resumeIndexOf(position),
+      isCatchingUp: this.isFarBehind(position),
+    }));
+    return this.active;
   }
 
-  /** Whether the follower is receiving a snapshot, or the entries that were written during the transfer. */
+  /** Whether the follower is receiving a snapshot, the entries that followed it, or entries from the WAL. */
   isCatchingUp(follower: NodeId): boolean {
-    return this.catchingUp.includes(follower);
+    return this.active.some(({ id, isCatchingUp }) => id === follower && isCatchingUp);
+  }
+
+  get isAnyCatchingUp(): boolean {
+    return this.active.some(({ isCatchingUp }) => isCatchingUp);
+  }
+
+  private resumeIndexOf({ id, index, needsSnapshot }: FollowerPosition): LogIndex | undefined {
+    if (needsSnapshot) return this.parts.sender.resumeIndexOf(id);
+    // Each new connection resets a learner's index to 0 until it responds, but it has usually kept its log.
+    if (index === 0) return this.active.find((follower) => follower.id === id)?.resumeIndex ?? 0;
+    return index;
+  }
+
+  private isFarBehind({ id, index, needsSnapshot }: FollowerPosition): boolean {
+    const { node, archive } = this.parts;
+    if (needsSnapshot || archive.isServing(id)) return true;
+    // With large values, `lagEntriesMax` entries can be more than the log in memory holds.
+    const caughtUpIndex = Math.max(node.lastApplied - this.lagEntriesMax, node.firstIndex - 1);
+    return this.isCatchingUp(id) && index < caughtUpIndex;
   }
 }

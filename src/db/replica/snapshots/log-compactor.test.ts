@@ -4,7 +4,10 @@ import { test } from "node:test";
 import { CrashDisk } from "../../../lab/simulator/index.ts";
 import { type Entry, membershipOf, RaftNode } from "../../../raft/index.ts";
 import { Wal } from "../../wal/index.ts";
+import type { LogLimit } from "../observer.ts";
+import { ActiveFollowers } from "./active-followers.ts";
 import { type CompactionLimits, LogCompactor } from "./log-compactor.ts";
+import type { Compaction } from "./wal-archive.ts";
 
 const ADDED_AT = 5;
 
@@ -26,10 +29,21 @@ function joinedParts(applied: number): { readonly node: RaftNode; readonly wal: 
   return { node: new RaftNode({ id: "d", seed: "1" }, storage, 0), wal };
 }
 
+/** Returns a compactor that retains nothing in the WAL, and adds the limits that force a compaction to `causes`. */
+function compactorOf(node: RaftNode, wal: Wal, limits: CompactionLimits, causes: string[] = []): LogCompactor {
+  const parts = { node, sender: { resumeIndexOf: () => undefined }, archive: { isServing: () => false } };
+  const followers = new ActiveFollowers(parts, limits.keepEntries);
+  const compact = (compaction: Compaction, cause: LogLimit | undefined): void => {
+    if (cause !== undefined) causes.push(cause.kind);
+    node.compact(compaction);
+  };
+  return new LogCompactor({ node, wal, followers, retention: { compact }, observer: {} }, limits);
+}
+
 /** The compactor of such a member, with limits that always call for a compaction. */
 function joined(applied: number): LogCompactor {
   const { node, wal } = joinedParts(applied);
-  return new LogCompactor(node, wal, {
+  return compactorOf(node, wal, {
     snapshotCount: 1,
     keepEntries: 0,
     logBytesMax: Number.MAX_SAFE_INTEGER,
@@ -51,9 +65,9 @@ function withFollower(limits: Partial<CompactionLimits> = {}, freeBytes = store.
   const { node, wal } = joinedParts(LAST);
   const follower = { id: "a", index: 100, needsSnapshot: true, silentTimeouts: 0 };
   Object.defineProperty(node, "followerPositions", { value: [follower] });
-  const overruns: string[] = [];
+  const causes: string[] = [];
   const allLimits = { snapshotCount: 10, keepEntries: 5, logBytesMax: 1e9, ...limits };
-  const compactor = new LogCompactor(node, wal, allLimits, { catchUpOverrun: (_, { kind }) => overruns.push(kind) });
+  const compactor = compactorOf(node, wal, allLimits, causes);
   const start = () => compactor.start({ ...store, durableIndex: LAST, freeBytes });
   /** Returns the last compacted index. */
   const compact = (started = start()): number => {
@@ -61,11 +75,11 @@ function withFollower(limits: Partial<CompactionLimits> = {}, freeBytes = store.
     started?.done();
     return node.firstIndex - 1;
   };
-  return { compactor, follower, overruns, start, compact };
+  return { compactor, follower, causes, start, compact };
 }
 
 test("count-based log compaction keeps the entries that a follower needs after its snapshot", () => {
-  const { follower, compact, overruns } = withFollower();
+  const { follower, compact, causes } = withFollower();
   assert.equal(compact(), 100);
   Object.assign(follower, { needsSnapshot: false, silentTimeouts: 20 });
   assert.equal(compact(), 100);
@@ -73,7 +87,7 @@ test("count-based log compaction keeps the entries that a follower needs after i
   assert.equal(compact(), 2000);
   follower.index = LAST;
   assert.equal(compact(), LAST - 5);
-  assert.deepEqual(overruns, []);
+  assert.deepEqual(causes, []);
 });
 
 test("log compaction keeps the entries of a follower that reconnects while the snapshot is being saved", () => {
@@ -91,17 +105,16 @@ for (const [kind, limits, freeBytes] of [
   ["memory", { memoryBytesMax: 1_000_000 }, undefined],
   ["disk", {}, 1_000_000],
 ] as const) {
-  test(`at the ${kind} limit, the log is compacted past a stalled follower, and the overrun is reported`, () => {
-    const { compact, overruns } = withFollower(limits, freeBytes);
+  test(`at the ${kind} limit, the log is compacted past a stalled follower`, () => {
+    const { compact, causes } = withFollower(limits, freeBytes);
     assert.equal(compact(), LAST - 5);
-    assert.deepEqual(overruns, [kind]);
+    assert.deepEqual(causes, [kind]);
   });
 
   test(`log compaction keeps a follower's backlog that fits within the ${kind} limit`, () => {
-    const { follower, compact, overruns } = withFollower(limits, freeBytes);
+    const { follower, compact } = withFollower(limits, freeBytes);
     follower.index = LAST - 300;
     assert.equal(compact(), LAST - 300);
-    assert.deepEqual(overruns, []);
   });
 }
 
@@ -121,7 +134,7 @@ test("the lower log size limit of a single-member cluster stops applying when a 
   const isCompacted = [membershipOf(["d"]), membershipOf(["d"], ["a"]), membershipOf(["a", "d"])].map((value) => {
     const { node, wal } = joinedParts(100);
     Object.defineProperty(node, "membership", { value });
-    return new LogCompactor(node, wal, limits).start({ ...store, durableIndex: 100 }) !== undefined;
+    return compactorOf(node, wal, limits).start({ ...store, durableIndex: 100 }) !== undefined;
   });
   assert.deepEqual(isCompacted, [true, false, false]);
 });

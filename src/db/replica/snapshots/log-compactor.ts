@@ -1,29 +1,21 @@
 // Log compaction: drops entries that the engine holds durably and that followers don't need. Raft's snapshot is only a
 // reference to the engine (a SnapshotRef), so this writes one small file, whatever the size of the store.
 //
-// A follower that receives a snapshot also needs every entry that is written during the transfer. If the leader dropped
-// those entries, the follower would need another snapshot, and so on for as long as the writes continue. Therefore
-// compaction by entry count never drops entries that an active follower needs. Only the memory and disk limits do,
-// which also bounds the cost of a follower that responds but makes no progress.
+// Compaction by entry count never drops entries that an active follower needs. Only the memory and disk limits do, and
+// the follower is then served from the WAL if possible (log-retention.ts).
 //
-// Followers are served from the entries in memory, so a low disk alone is no reason to drop those. Without compaction
+// A low disk alone is no reason to drop entries from memory, where they can still serve followers. Without compaction
 // under pressure, the disk limit therefore only trims the WAL: it saves a snapshot, which releases old segments, but does
 // not pass that snapshot to Raft. A leader may then have entries 100 to 900 in memory, and only 700 to 900 on disk.
-import { type FollowerPosition, type LogIndex, members, type RaftNode } from "../../../raft/index.ts";
-import { DISK_LOG_BYTES_MIN } from "../../mvcc/index.ts";
+import { type LogIndex, members, type RaftNode } from "../../../raft/index.ts";
+import { DISK_LOG_BYTES_MIN, LOG_FREE_SHARE } from "../../mvcc/index.ts";
 import type { Wal, Work } from "../../wal/index.ts";
 import type { LogLimit, ReplicaObserver } from "../observer.ts";
-import { ActiveFollowers } from "./active-followers.ts";
+import { ENTRY_HEAP_BYTES } from "../options.ts";
+import type { ActiveFollowers } from "./active-followers.ts";
+import type { LogRetention } from "./log-retention.ts";
 import { encodeSnapshotRef } from "./snapshot-ref.ts";
-import type { SnapshotSender } from "./snapshot-sender.ts";
 
-/**
- * The share of the free disk space that the log may use before it is compacted. The WAL retains the entries since the
- * second newest snapshot, so its files grow to one and a half times this share.
- */
-const FREE_SHARE = 1 / 4;
-/** An estimate of the heap that an entry's objects use. For a small entry, this is more than its encoded size. */
-const ENTRY_HEAP_BYTES = 256;
 /**
  * The share of `memoryBytesMax` for the objects of the entries that are retained beyond `snapshotCount + keepEntries`.
  */
@@ -64,32 +56,34 @@ interface SnapshotWork {
   readonly done: () => void;
 }
 
+interface Parts {
+  readonly node: RaftNode;
+  readonly wal: Wal;
+  readonly followers: Pick<ActiveFollowers, "poll">;
+  readonly retention: Pick<LogRetention, "compact">;
+  readonly observer: ReplicaObserver;
+}
+
 export class LogCompactor {
   private readonly node: RaftNode;
   private readonly wal: Wal;
   private readonly limits: CompactionLimits;
   private readonly observer: ReplicaObserver;
-  private readonly sender: Pick<SnapshotSender, "storeIndexFor"> | undefined;
-  private readonly followers: ActiveFollowers;
+  private readonly followers: Parts["followers"];
+  private readonly retention: Parts["retention"];
   /** The index of the last snapshot that this compactor saved. */
   private savedIndex: LogIndex = 0;
   /** The index of the last snapshot that it passed to Raft. It is below `savedIndex` after the WAL was trimmed. */
   private compactedIndex: LogIndex = 0;
   private ticksUntilRetry = 0;
 
-  constructor(
-    node: RaftNode,
-    wal: Wal,
-    limits: CompactionLimits,
-    observer: ReplicaObserver = {},
-    sender?: Pick<SnapshotSender, "storeIndexFor">,
-  ) {
-    this.observer = observer;
+  constructor({ node, wal, followers, retention, observer }: Parts, limits: CompactionLimits) {
     this.node = node;
     this.wal = wal;
+    this.followers = followers;
+    this.retention = retention;
+    this.observer = observer;
     this.limits = limits;
-    this.sender = sender;
-    this.followers = new ActiveFollowers(node, limits.keepEntries);
   }
 
   /**
@@ -123,11 +117,10 @@ export class LogCompactor {
     const ref = encodeSnapshotRef({ engine, appliedIndex: durableIndex });
     const dropEntries = (): void => {
       this.compactedIndex = index;
-      if (exceededLimit !== undefined) this.reportOverruns(index, exceededLimit);
       // A follower may have become active again while the snapshot was being saved.
       const isForced = exceededLimit !== undefined || this.mustDropFirstEntry(state);
       const keepEntries = isForced ? 0 : Math.max(0, index - this.lastUnneeded());
-      this.node.compact({ index, state: ref, keepEntries });
+      this.retention.compact({ index, state: ref, keepEntries }, exceededLimit);
     };
     if (index > this.savedIndex) return this.save(index, ref, dropEntries);
     dropEntries(); // a snapshot on disk already covers them
@@ -219,7 +212,7 @@ export class LogCompactor {
   private targetBySize(freeBytes: number): LogIndex {
     const affordableIndexes = this.followers
       .poll()
-      .map((follower) => this.resumeIndexOf(follower))
+      .map(({ index, resumeIndex }) => resumeIndex ?? index)
       .filter((index) => index > this.compactedIndex && this.limitExceededAfter(index, freeBytes) === undefined);
     return Math.min(this.halvingIndex(this.node.firstIndex), ...affordableIndexes);
   }
@@ -228,16 +221,6 @@ export class LogCompactor {
   private halvingIndex(firstIndex: LogIndex): LogIndex {
     const { lastApplied } = this.node;
     return lastApplied - Math.min(this.limits.keepEntries, Math.floor((lastApplied - firstIndex) / 2));
-  }
-
-  /**
-   * Returns the index after which a follower needs the log. A store that is being sent to the follower may be newer
-   * than Raft's snapshot, and replaces all entries up to its own applied index.
-   */
-  private resumeIndexOf({ id, index }: FollowerPosition): LogIndex {
-    const storeIndex = this.sender?.storeIndexFor(id);
-    if (storeIndex === undefined) return index;
-    return Math.max(index, Math.min(storeIndex, this.node.lastApplied));
   }
 
   /** Returns the limit that the entries after `index` exceed, if any. */
@@ -254,23 +237,16 @@ export class LogCompactor {
     return undefined;
   }
 
+  /** The WAL keeps the entries since the second newest snapshot, so its files grow to one and a half times this size. */
   private diskBytesMax(freeBytes: number): number {
     const { diskLogBytesMin = DISK_LOG_BYTES_MIN } = this.limits;
-    return Math.max(diskLogBytesMin, FREE_SHARE * (freeBytes - this.wal.reserveBytes));
+    const availableBytes = freeBytes - this.wal.reserveBytes;
+    return Math.max(diskLogBytesMin, LOG_FREE_SHARE * availableBytes);
   }
 
   private currentLogBytesMax(): number {
     const { logBytesMax, singleMemberLogBytesMax = logBytesMax } = this.limits;
     const isSingleMember = members(this.node.membership).length === 1;
     return isSingleMember ? Math.min(logBytesMax, singleMemberLogBytesMax) : logBytesMax;
-  }
-
-  /** Reports each follower whose snapshot transfer is wasted by a compaction up to `index`, once per transfer. */
-  private reportOverruns(index: LogIndex, limit: LogLimit): void {
-    for (const follower of this.followers.poll()) {
-      const firstNeeded = this.resumeIndexOf(follower) + 1;
-      const losesEntries = firstNeeded >= this.node.firstIndex && firstNeeded <= index;
-      if (losesEntries && this.followers.isCatchingUp(follower.id)) this.observer.catchUpOverrun?.(follower.id, limit);
-    }
   }
 }

@@ -20,7 +20,8 @@
 //
 // The leader sends its current store, which may be ahead of the index in Raft's snapshot. So a follower can be offered
 // another snapshot that its store already covers; a new leader's store may even be older than the follower's. The
-// follower then keeps its own store, and reports "durable" without a transfer.
+// follower then keeps its own store, and reports "durable" without a transfer. The leader also relies on that response
+// to pace the entries that it sends from its WAL (replay-window.ts).
 import { assert, type Steps } from "../../../base/index.ts";
 import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
 import { type Engine, type OversizedStore, SnapshotLoader, Store } from "../../mvcc/index.ts";

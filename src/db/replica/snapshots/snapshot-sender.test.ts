@@ -10,6 +10,8 @@ const NEEDS_SNAPSHOT = {
   ...{ lastIncludedIndex: 9, lastIncludedTerm: 1, membership: membershipOf(["a", "b"]) },
   ...{ offset: 0, totalBytes: 1, chunk: Uint8Array.of(1) },
 };
+const LEADER = { role: "leader", term: 1, lastApplied: 9, snapshotAt: (_) => ({ lastIncludedIndex: 9 }) } as RaftNode;
+const isArchived = (): boolean => false;
 const RECEIVING = { type: "StoreChunkResponse", from: "b", to: "a", term: 1, state: "receiving" } as const;
 
 function* threeChunks(): Generator<Uint8Array, void, undefined> {
@@ -18,9 +20,9 @@ function* threeChunks(): Generator<Uint8Array, void, undefined> {
 
 test("a snapshot transfer restarts if the follower loses chunks that it had acknowledged", () => {
   const outbox = new ReplicaOutbox();
-  const node = { role: "leader", term: 1 } as RaftNode;
+  const node = LEADER;
   const openStore = () => ({ appliedIndex: 9, chunks: threeChunks() });
-  const sender = new SnapshotSender("a", { node, outbox, openStore }, { chunksInFlightMax: 1 });
+  const sender = new SnapshotSender("a", { node, outbox, openStore, isArchived }, { chunksInFlightMax: 1 });
   const needsSnapshot = () => void sender.pass(NEEDS_SNAPSHOT);
   const answer = (stream: number, nextSequence: number) => sender.receive({ ...RECEIVING, stream, nextSequence });
   const streams = () => outbox.take().messages.flatMap((sent) => (sent.type === "StoreChunk" ? sent.stream : []));
@@ -43,9 +45,9 @@ test("a snapshot transfer restarts if the follower loses chunks that it had ackn
  */
 function onStream({ isHeard = true } = {}) {
   const outbox = new ReplicaOutbox();
-  const node = { role: "leader", term: 1, transport: "stream", hasJustHeardFrom: (_) => isHeard } as RaftNode;
+  const node = { ...LEADER, transport: "stream", hasJustHeardFrom: (_) => isHeard } as RaftNode;
   const openStore = () => ({ appliedIndex: 9, chunks: threeChunks() });
-  const sender = new SnapshotSender("a", { node, outbox, openStore }, { chunksInFlightMax: 2 });
+  const sender = new SnapshotSender("a", { node, outbox, openStore, isArchived }, { chunksInFlightMax: 2 });
   sender.pass(NEEDS_SNAPSHOT);
   outbox.take();
   return {
@@ -119,8 +121,12 @@ test("an aborted snapshot transfer is retried with exponential backoff, until th
     stream++;
     return { appliedIndex: 9, chunks: abortedChunks() };
   };
-  const node = { role: "leader", term: 1 } as RaftNode;
-  const sender = new SnapshotSender("a", { node, outbox: new ReplicaOutbox(), openStore }, { chunksInFlightMax: 1 });
+  const node = LEADER;
+  const sender = new SnapshotSender(
+    "a",
+    { node, outbox: new ReplicaOutbox(), openStore, isArchived },
+    { chunksInFlightMax: 1 },
+  );
   const ticksUntilRetry = (): number => {
     sender.pass(NEEDS_SNAPSHOT);
     const aborted = stream;

@@ -14,13 +14,15 @@
 //
 // While the follower responds to heartbeats, the leader also waits much longer before it gives up: a chunk may hold a
 // large value, or be queued behind entries.
-import type { LogIndex, NodeId, RaftNode, Term } from "../../../raft/index.ts";
+import type { LogIndex, NodeId, RaftNode, Snapshot, Term } from "../../../raft/index.ts";
 import { ViewAbortedError } from "../../mvcc/index.ts";
 import type { ReplicaOutbox } from "../effects.ts";
 import type { ReplicaObserver } from "../observer.ts";
 import type { PeerMessage, StoreChunkResponse } from "../peer-message.ts";
+import type { StoreProbe } from "./replay-window.ts";
 
 type InstallSnapshot = Extract<PeerMessage, { type: "InstallSnapshot" }>;
+type SnapshotPosition = Omit<Snapshot, "state">;
 
 /** The leader retries after this many ticks without a response. */
 const RESEND_TICKS = 5;
@@ -45,6 +47,11 @@ interface Stream extends StoreStream {
   /** The stream's id, which messages carry in their `stream` field. */
   readonly number: number;
   readonly term: Term;
+  /**
+   * Where the follower's log will continue. It is recorded at the start, because the log may be compacted beyond it
+   * during the transfer.
+   */
+  position: SnapshotPosition;
   /** The chunks that were sent but not acknowledged. The first of them has the sequence number `acknowledged`. */
   inFlight: { readonly chunk: Uint8Array; readonly isLast: boolean }[];
   acknowledged: number;
@@ -74,6 +81,7 @@ export class SnapshotSender {
   private readonly outbox: ReplicaOutbox;
   private readonly observer: ReplicaObserver;
   private readonly openStore: () => StoreStream;
+  private readonly isArchived: (index: LogIndex) => boolean;
   private readonly chunksInFlightMax: number;
   private readonly streams = new Map<NodeId, Stream>();
   private readonly backoffs = new Map<NodeId, { readonly pauseTicks: number; remainingTicks: number }>();
@@ -86,6 +94,8 @@ export class SnapshotSender {
       readonly outbox: ReplicaOutbox;
       readonly observer?: ReplicaObserver;
       readonly openStore: () => StoreStream;
+      /** Whether the entries after a compacted index can be sent from the WAL. */
+      readonly isArchived: (index: LogIndex) => boolean;
     },
     { chunksInFlightMax }: { readonly chunksInFlightMax: number },
   ) {
@@ -94,6 +104,7 @@ export class SnapshotSender {
     this.outbox = parts.outbox;
     this.observer = parts.observer ?? {};
     this.openStore = parts.openStore;
+    this.isArchived = parts.isArchived;
     this.chunksInFlightMax = chunksInFlightMax;
   }
 
@@ -107,7 +118,7 @@ export class SnapshotSender {
     const backoff = this.backoffs.get(message.to);
     if (backoff !== undefined && backoff.remainingTicks > 0) return heartbeat;
     const stream = this.streamFor(message);
-    if (stream.isDurable) return this.connectedToLog(message, stream);
+    if (stream.isDurable) return this.announce(message, stream);
     stream.held = message;
     return heartbeat;
   }
@@ -136,7 +147,7 @@ export class SnapshotSender {
     }
     if (state === "durable" && !stream.isDurable) {
       stream.isDurable = true;
-      if (stream.held !== undefined) this.outbox.messages.push(this.connectedToLog(stream.held, stream));
+      if (stream.held !== undefined) this.outbox.messages.push(this.announce(stream.held, stream));
       stream.held = undefined;
     }
     try {
@@ -153,9 +164,19 @@ export class SnapshotSender {
     this.close(follower);
   }
 
-  /** Returns the applied index of the store that is being sent to the follower, if any. */
-  storeIndexFor(follower: NodeId): LogIndex | undefined {
-    return this.streams.get(follower)?.appliedIndex;
+  /** Returns the index after which the follower will need the log, or undefined if no store is being sent to it. */
+  resumeIndexOf(follower: NodeId): LogIndex | undefined {
+    return this.streams.get(follower)?.position.lastIncludedIndex;
+  }
+
+  newStreamNumber(): number {
+    return ++this.lastNumber;
+  }
+
+  /** Asks a follower whether its own store is durable at an index. See replay-window.ts. */
+  probeStore(to: NodeId, { stream: number, index: appliedIndex }: StoreProbe): void {
+    // A chunk with the sequence number 0 would start a transfer.
+    this.push(to, { term: this.node.term, number, appliedIndex }, { sequence: 1, chunk: NO_BYTES, isLast: false });
   }
 
   tick(): void {
@@ -172,18 +193,20 @@ export class SnapshotSender {
   }
 
   /**
-   * Returns an InstallSnapshot from whose index the log can continue. If the log was compacted beyond Raft's snapshot
-   * during the transfer, the follower can't continue from that snapshot. The store that it has received is newer, so
-   * announce the store's index instead, provided that the log still has it.
+   * Returns the InstallSnapshot for a store that the follower has. It announces the store's own position instead of
+   * Raft's snapshot if the log was compacted beyond that snapshot during the transfer, or if Raft has switched to a
+   * snapshot that is newer than the store.
    */
-  private connectedToLog(message: InstallSnapshot, { appliedIndex }: Stream): InstallSnapshot {
-    const compactedIndex = this.node.firstIndex - 1;
-    const storeBridgesGap = message.lastIncludedIndex < compactedIndex && compactedIndex <= appliedIndex;
-    if (!storeBridgesGap || message.term !== this.node.term) return message;
-    const index = Math.min(appliedIndex, this.node.lastApplied);
-    // Only the snapshot's metadata is needed, so its state is left empty.
-    const { lastIncludedIndex, lastIncludedTerm, membership } = this.node.snapshotAt({ index, state: NO_BYTES });
-    return { ...message, lastIncludedIndex, lastIncludedTerm, membership };
+  private announce(message: InstallSnapshot, stream: Stream): InstallSnapshot {
+    const index = message.lastIncludedIndex;
+    const isUsable = this.node.firstIndex - 1 <= index && index <= stream.position.lastIncludedIndex;
+    if (isUsable) stream.position = positionOf(message);
+    return { ...message, ...stream.position };
+  }
+
+  /** Whether the entries after `index` can still be sent. */
+  private hasEntriesAfter(index: LogIndex): boolean {
+    return index >= this.node.firstIndex - 1 || this.isArchived(index);
   }
 
   /** Whether the unacknowledged chunks may still be queued in a working connection, rather than lost. */
@@ -192,16 +215,24 @@ export class SnapshotSender {
     return silentTicks < QUEUED_TICKS_MAX && this.node.hasJustHeardFrom(follower);
   }
 
-  /** Returns the follower's stream. Starts a new one if there is none in this term whose store covers the snapshot. */
+  /**
+   * Returns the follower's stream, or starts one. Raft switches to its newest snapshot whenever the follower is briefly
+   * silent. An older store is still good enough if the entries after it can be sent.
+   */
   private streamFor({ to, lastIncludedIndex }: InstallSnapshot): Stream {
     const existing = this.streams.get(to);
-    if (existing?.term === this.node.term && existing.appliedIndex >= lastIncludedIndex) return existing;
+    if (existing?.term === this.node.term) {
+      const coversSnapshot = existing.appliedIndex >= lastIncludedIndex;
+      if (coversSnapshot || this.hasEntriesAfter(existing.position.lastIncludedIndex)) return existing;
+    }
     this.close(to);
     const { appliedIndex, chunks } = this.openStore();
+    const index = Math.min(appliedIndex, this.node.lastApplied);
     const stream: Stream = {
       appliedIndex,
       chunks,
-      number: ++this.lastNumber,
+      position: positionOf(this.node.snapshotAt({ index, state: NO_BYTES })),
+      number: this.newStreamNumber(),
       term: this.node.term,
       inFlight: [],
       acknowledged: 0,
@@ -277,7 +308,7 @@ export class SnapshotSender {
 
   private push(
     to: NodeId,
-    { term, number: stream, appliedIndex }: Stream,
+    { term, number: stream, appliedIndex }: Pick<Stream, "term" | "number" | "appliedIndex">,
     part: { readonly sequence: number; readonly chunk: Uint8Array; readonly isLast: boolean },
   ): void {
     this.outbox.messages.push({ type: "StoreChunk", from: this.self, to, term, stream, appliedIndex, ...part });
@@ -299,6 +330,10 @@ export class SnapshotSender {
     stream.chunks.return();
     this.streams.delete(follower);
   }
+}
+
+function positionOf({ lastIncludedIndex, lastIncludedTerm, membership }: SnapshotPosition): SnapshotPosition {
+  return { lastIncludedIndex, lastIncludedTerm, membership };
 }
 
 function nextOf(chunks: Generator<Uint8Array, void, undefined>): Uint8Array | undefined {

@@ -15,7 +15,14 @@ import {
   type ReplicaObserver,
   type RequestId,
 } from "../../../db/replica/index.ts";
-import { CorruptionError, type OpenedWal, type Recovered, Wal, type Work } from "../../../db/wal/index.ts";
+import {
+  CorruptionError,
+  type OpenedWal,
+  type Recovered,
+  Wal,
+  type WalOptions,
+  type Work,
+} from "../../../db/wal/index.ts";
 import type { LogIndex, RaftNode } from "../../../raft/index.ts";
 import type { ClientRequest } from "../clients/client-messages.ts";
 import type { CrashParameters } from "../faults/choices.ts";
@@ -33,6 +40,7 @@ import {
 import { type CrashDamage, type CrashOptions, MachineDisk } from "../machine/machine-disk.ts";
 import { MemoryEngines } from "../machine/memory-engines.ts";
 import { misread } from "../machine/misread.ts";
+import { damageRetainedSegment } from "../machine/retained-damage.ts";
 import type { DatabaseSettings } from "../settings.ts";
 import { freeBytesAt } from "./free-space.ts";
 
@@ -177,6 +185,13 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     change(this.#disk, this.#engines);
   }
 
+  /** Damages a segment that is kept only for a follower, if there is one. `seed` chooses the damage. */
+  damageLog(seed: number): void {
+    if (this.running === undefined) return;
+    const isDamaged = damageRetainedSegment(this.#disk.files, this.#logOptions(0), new Prng(seed));
+    if (isDamaged) this.world.coverage.increment("retained segment damaged");
+  }
+
   /** Gives a stopped learner an empty disk. That is safe, because a learner never counts towards a quorum. */
   replaceDisk(): void {
     this.loseDisk();
@@ -224,6 +239,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     if (opened === undefined) return undefined;
     const { wal, recovered, repairs } = opened;
     this.#disk.run(repairs);
+    if (opened.skippedSegments > 0) this.world.coverage.increment("obsolete segments skipped at a start");
     this.recordRecovered(recovered);
     const incarnation = prng.uint32();
     const { raft } = this.world.settings;
@@ -241,6 +257,9 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     const { coverage } = this.world;
     const observer: ReplicaObserver = {
       limitReached: (limit) => coverage.increment(`limit reached: ${limit}`),
+      catchUpOverrun: (_follower, { kind }) =>
+        coverage.increment(`catch-up overrun: ${kind === "memory" ? "size" : kind}`),
+      logUnreadable: () => coverage.increment("retained log unreadable"),
       snapshotDoesNotFit: () => coverage.increment("snapshot rejected for lack of disk space"),
     };
     this.#engines.freeBytes = () => this.#freeBytes();
@@ -317,10 +336,14 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     return freeBytesAt(freeSpace, this.world.queue.now, this.number);
   }
 
+  #logOptions(nonce: number): WalOptions {
+    const { segmentBytes } = this.#settings;
+    return { identity: { clusterId: CLUSTER_ID, memberId: this.memberId }, nonce, segmentBytes };
+  }
+
   /** Returns undefined if the log reads as corrupt. The member then stays down, and the disk is unchanged. */
   #openLog(nonce: number): OpenedWal | undefined {
-    const { segmentBytes } = this.#settings;
-    const options = { identity: { clusterId: CLUSTER_ID, memberId: this.memberId }, nonce, segmentBytes };
+    const options = this.#logOptions(nonce);
     const readFault = this.world.choices.misread(this.number, ++this.#counts.start);
     if (readFault === undefined) return Wal.open(this.#disk.files, options);
     try {

@@ -1,0 +1,87 @@
+// Decides for which followers a leader keeps compacted entries in its WAL (wal-archive.ts).
+//
+// The retention begins only when a compaction would cut off an active follower. It ends when that follower has reached
+// the entries in memory or has become inactive, or at one of two limits, which bound the cost of a follower that
+// responds but makes no progress:
+// - The size of the store. A link that is faster than the writes sends the store before the backlog grows as large,
+//   and beyond that size another snapshot is cheaper than the backlog.
+// - The disk space that nothing else needs (`retainedBytesMax` in disk-reserve.ts).
+import type { LogIndex, NodeId, RaftNode } from "../../../raft/index.ts";
+import type { Wal } from "../../wal/index.ts";
+import type { LogLimit, ReplicaObserver } from "../observer.ts";
+import type { ActiveFollowers } from "./active-followers.ts";
+import type { Compaction, WalArchive } from "./wal-archive.ts";
+
+interface Parts {
+  readonly node: RaftNode;
+  readonly wal: Wal;
+  readonly archive: WalArchive;
+  readonly followers: ActiveFollowers;
+  readonly observer: ReplicaObserver;
+  /** The size of the store, which a snapshot transfer would send. */
+  readonly storeBytes: () => number;
+  /** Whether all members respond to the probes that bound their memory (replay-window.ts). */
+  readonly canProbeStores: () => boolean;
+}
+
+export class LogRetention {
+  /** The disk space that retained segments may use. See Replica.setDiskSpace. */
+  diskBytesMax = Number.POSITIVE_INFINITY;
+  private readonly parts: Parts;
+  /** The store's largest size during the catch-up: a compaction of the history doesn't shorten a running transfer. */
+  private storeBytesMax = 0;
+
+  constructor(parts: Parts) {
+    this.parts = parts;
+  }
+
+  /** Compacts Raft's log, and retains what active followers need. `cause` is the limit that forces this, if any. */
+  compact(compaction: Compaction, cause: LogLimit | undefined): void {
+    const { node, archive, canProbeStores } = this.parts;
+    const lagging = [...this.resumeIndexes()].filter(([, index]) => index < compaction.index - compaction.keepEntries);
+    if (lagging.length > 0 && canProbeStores()) {
+      archive.compact(compaction);
+    } else {
+      for (const [id, index] of lagging) if (cause && index >= node.firstIndex - 1) this.reportOverrun(id, cause);
+      node.compact(compaction);
+    }
+    this.update();
+  }
+
+  /** Releases the entries that no follower needs any more, and those that exceed a limit. */
+  update(): void {
+    const { archive, followers, storeBytes } = this.parts;
+    const resumeIndexes = this.resumeIndexes();
+    this.storeBytesMax = Math.max(storeBytes(), followers.isAnyCatchingUp ? this.storeBytesMax : 0);
+    const retained = new Map<NodeId, LogIndex>();
+    for (const [id, index] of resumeIndexes) {
+      if (!archive.continuesFrom(index)) continue;
+      const limit = this.limitExceededAfter(index);
+      if (limit === undefined) retained.set(id, index);
+      else this.reportOverrun(id, limit);
+    }
+    archive.retain(retained);
+  }
+
+  /** For each active follower that is going to need entries, the index after which it needs them. */
+  private resumeIndexes(): ReadonlyMap<NodeId, LogIndex> {
+    const indexes = new Map<NodeId, LogIndex>();
+    for (const { id, resumeIndex } of this.parts.followers.poll())
+      if (resumeIndex !== undefined) indexes.set(id, resumeIndex);
+    return indexes;
+  }
+
+  private limitExceededAfter(index: LogIndex): LogLimit | undefined {
+    const { wal, archive } = this.parts;
+    if (archive.bytesAfter(index) > this.storeBytesMax) return { kind: "store", bytes: this.storeBytesMax };
+    // The segments may be deleted already, because a low disk trims the WAL while their entries are still in memory.
+    const diskBytes = wal.bytesToRetain(index);
+    if (diskBytes === undefined || diskBytes > this.diskBytesMax) return { kind: "disk", bytes: this.diskBytesMax };
+    return undefined;
+  }
+
+  private reportOverrun(follower: NodeId, limit: LogLimit): void {
+    const { followers, observer } = this.parts;
+    if (followers.isCatchingUp(follower)) observer.catchUpOverrun?.(follower, limit);
+  }
+}
