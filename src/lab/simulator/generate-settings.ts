@@ -13,7 +13,8 @@
 //   be lost. `members` also simulates bit errors on reads, lost store commits and low free space.
 // - Combined faults: Messages of one type are delayed until a retry, a leader change or a restart has made them stale,
 //   and are then delivered while new requests are in progress. A disk stalls while the cluster keeps committing, and
-//   then loses power.
+//   then loses power. In `members`, a follower lags behind the leader's log in memory, and the WAL segments that are
+//   retained for it can be damaged.
 // - Clocks: Clocks differ by up to an hour and run at different speeds, within the bound of the Raft setting
 //   `clockDriftMax`.
 // - Administration: A simulated operator changes the membership, transfers leadership and triggers elections. In
@@ -55,7 +56,8 @@ export function generateSettings(seed: string, { system, voters }: FixedSettings
       ? withStreams(new Prng(`${seed}/lanes`), randomMembersSettings(prng, seed))
       : randomCoreSettings(prng, seed);
   const settings = withCalls(new Prng(`${seed}/call rates`), withDeathNotices(new Prng(`${seed}/deaths`), base));
-  const limited = withStorageLimits(new Prng(`${seed}/storage limits`), settings);
+  const withLimits = withStorageLimits(new Prng(`${seed}/storage limits`), settings);
+  const limited = withLaggingFollowers(new Prng(`${seed}/lagging followers`), withLimits);
   const isSingleMember = system === "members" && new Prng(`${seed}/single member`).chance(0.1);
   const size = voters ?? (isSingleMember ? 1 : undefined);
   return size === undefined ? limited : resized(limited, size);
@@ -75,6 +77,28 @@ function withStorageLimits(prng: Prng, settings: RunSettings): RunSettings {
   return {
     ...settings,
     database: { ...database, limits, ...(prng.chance(0.3) && { freeSpace: randomFreeSpace(prng) }) },
+  };
+}
+
+/**
+ * Makes followers lag behind a small log in a quarter of the database runs, so that the leader serves them from its WAL.
+ * That needs a recent cluster version.
+ */
+function withLaggingFollowers(prng: Prng, settings: RunSettings): RunSettings {
+  const { database } = settings;
+  if (database === undefined || !prng.chance(0.25)) return settings;
+  const limits = {
+    ...database.limits,
+    logBytesMax: prng.pick([500, 1000]),
+    commitIntervalMs: 50,
+    ...(prng.chance(0.5) && { replayWindowBytes: 1500 }),
+  };
+  // The log is compacted only as far as the store is durable, and only whole segments are retained.
+  const disk = { flushMs: prng.pick([0, 50]), segmentBytes: prng.pick([2048, 4096, 16_384]) };
+  return {
+    ...settings,
+    database: { ...database, ...disk, limits, version: NEWEST_VERSION, knowsVersions: true },
+    rates: { ...settings.rates, laggingFollower: prng.pick([0.5, 2]) * ELECTION_MS },
   };
 }
 

@@ -124,6 +124,8 @@ export interface Rates {
   /** Episodes of `faults/combined-faults.ts`. */
   readonly heldAnswers?: number;
   readonly stalledDisk?: number;
+  /** An episode of `database/lagging-follower.ts`. */
+  readonly laggingFollower?: number;
   readonly transfer?: number;
   readonly campaign?: number;
   /** Nodes are notified that their leader has died. The notice may be late, or wrong. */

@@ -111,6 +111,45 @@ export const logBugs: readonly PlantedBug[] = [
       "return Math.min(...this.followers.poll().map(({ index }) => index));",
       "return this.node.isSendingSnapshot ? 0 : Number.POSITIVE_INFINITY;",
     ],
+    [
+      "db/replica/snapshots/log-retention.ts",
+      "if (resumeIndex !== undefined) indexes.set(id, resumeIndex);",
+      "if (resumeIndex !== undefined && this.parts.node.isSendingSnapshot) indexes.set(id, resumeIndex);",
+    ],
+  ),
+  memberBug(
+    {
+      name: "overwritten-entry-read-back",
+      number: 290,
+      does: "the leader sends a follower an entry from its WAL that another leader has overwritten",
+      kind: "S",
+      ceiling: 500,
+    },
+    [
+      "db/wal/log-reader.ts",
+      "item.entry.term !== this.termAt(this.nextIndex)",
+      "this.termAt(this.nextIndex) === undefined",
+    ],
+  ),
+  memberBug(
+    {
+      name: "retained-segments-deleted",
+      number: 291,
+      does: "the WAL deletes the segments that are retained for a follower, so the follower needs another snapshot",
+      kind: "L",
+      ceiling: 200,
+    },
+    ["db/wal/wal.ts", "Math.min(compactedIndex, this.retainedIndex)", "compactedIndex"],
+  ),
+  memberBug(
+    {
+      name: "lost-entries-fill-the-window",
+      number: 293,
+      does: "the leader waits forever for a follower's store to confirm entries from the WAL that were lost",
+      kind: "L",
+      ceiling: 500,
+    },
+    ["db/replica/snapshots/wal-archive.ts", "    window.rewindTo(from);\n", ""],
   ),
   memberBug(
     {

@@ -10,8 +10,11 @@ import { RuleBroken } from "../violation.ts";
 import type { SimulatedMember } from "./member.ts";
 
 const KEY = encodeText("catch-up");
+const VALUE_BYTES = 100;
 /** An upper bound for the log entry of one write. */
 const PUT_BYTES_MAX = 200;
+/** If the log in memory holds fewer writes than this, the transfer lasts until it has overflowed. */
+const SMALL_LOG_WRITES = 50;
 /** The time between writes, in election timeouts. With the smallest limits, a follower replicates twice as fast. */
 const WRITE_INTERVAL = 0.2;
 /** Each of the two phases, falling behind and catching up, may last for this many writes. */
@@ -27,12 +30,12 @@ export function checkCatchUp(
   { settings, coverage }: Environment,
 ): void {
   const leader = members.find((member) => member === world.leader);
-  const node = leader?.running?.node;
-  if (leader === undefined || node === undefined) return;
+  if (leader?.running === undefined) return;
+  const { node } = leader.running;
+  const { store } = leader.running.replica.watchable;
   const follower = members.findLast((member) => member !== leader && !member.retired && canSpare(node, member.id));
   const { snapshotCount, keepEntries, logBytesMax } = limitsOf(leader);
-  // The size limit may legitimately cause a second snapshot.
-  if (follower === undefined || logBytesMax < WRITES_MAX * PUT_BYTES_MAX) return;
+  if (follower === undefined) return;
 
   const { term, lastIndex } = node;
   const isDeposed = () => world.leader !== leader || leader.running?.node.term !== term;
@@ -40,7 +43,7 @@ export function checkCatchUp(
   let puts = 0;
   const writeUntil = (done: () => boolean): boolean => {
     for (let writes = 0; writes < WRITES_MAX && !isDeposed(); writes++) {
-      const request = { key: KEY, value: encodeText(`catch-up ${++puts}`) };
+      const request = { key: KEY, value: encodeText(`catch-up ${++puts}`.padEnd(VALUE_BYTES)) };
       leader.turn(({ replica }) => replica.propose({ type: "put", request }, leader.clock));
       if (world.run(intervalMs, done)) return true;
     }
@@ -49,12 +52,17 @@ export function checkCatchUp(
 
   follower.staysFaulty = true;
   follower.crash("any time", { downMs: 0, damage: undefined, processOnly: true });
-  const needsSnapshot = writeUntil(() => node.firstIndex > lastIndex + 1);
+  // A backlog that exceeds the size of the store legitimately causes a second snapshot, so the store must be large.
+  const logWrites = Math.ceil(logBytesMax / VALUE_BYTES);
+  const hasSmallLog = logWrites < SMALL_LOG_WRITES;
+  const transferWrites = Math.max(snapshotCount + keepEntries, hasSmallLog ? logWrites : 0);
+  const storeBytesMin = hasSmallLog ? transferWrites * PUT_BYTES_MAX : 0;
+  const needsSnapshot = writeUntil(() => node.firstIndex > lastIndex + 1 && store.sizeBytes >= storeBytesMin);
   world.restoreAll();
   if (!needsSnapshot) return;
 
   // The transfer lasts long enough for the next compaction to become due.
-  follower.stall(["flush"], (snapshotCount + keepEntries) * intervalMs);
+  follower.stall(["flush"], transferWrites * intervalMs);
   const stores = new Set([follower.running?.storeBaseIndex]);
   const snapshotsInstalled = () => stores.size - 1;
   const hasEnded = writeUntil(() => {
@@ -68,6 +76,7 @@ export function checkCatchUp(
     throw new RuleBroken("liveness", "a member catches up under writes", detail);
   }
   coverage.increment("catch-up under writes");
+  if (hasSmallLog) coverage.increment("catch-up under writes with a small log");
 }
 
 function canSpare({ membership: { voters, learners } }: RaftNode, id: string): boolean {

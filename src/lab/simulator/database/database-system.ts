@@ -21,12 +21,13 @@ import { Ledger, requireLeasesOfKeys } from "../invariants/ledger.ts";
 import { checkAnswers, checkHashesEqual, checkStoresEqual, runningMembers } from "../invariants/store-rules.ts";
 import type { Environment, MachineIdentity, SimulatedMachine } from "../machine/machine.ts";
 import { belongsTo } from "../quorums.ts";
-import type { DatabaseSettings } from "../settings.ts";
+import { type DatabaseSettings, electionMs } from "../settings.ts";
 import type { ChaosPorts, QuiescingWorld, StoreContents, System, SystemFaults } from "../system.ts";
 import { checkCatchUp } from "./catch-up.ts";
 import { attributesOf, describeCommand } from "./commands.ts";
 import { memberContents } from "./contents.ts";
 import { DatabaseChaos } from "./database-chaos.ts";
+import { LaggingFollower } from "./lagging-follower.ts";
 import { type MemberIncarnation, type MemberListener, SimulatedMember } from "./member.ts";
 import { MemberRequests } from "./member-requests.ts";
 import { MemberService, proposalKey } from "./member-service.ts";
@@ -175,6 +176,9 @@ export class DatabaseSystem implements System, MemberListener {
       case "upgrade":
         this.#upgrade(this.#memberOf(action.node));
         break;
+      case "damage":
+        this.#memberOf(action.node)?.damageLog(action.seed);
+        break;
       default:
         break;
     }
@@ -182,7 +186,9 @@ export class DatabaseSystem implements System, MemberListener {
 
   chaos(ports: ChaosPorts): SystemFaults {
     const faults = new DatabaseChaos(this, ports).faults();
-    return { ...faults, actionsByRate: { ...faults.actionsByRate, ...this.#calls?.chaos(ports) } };
+    const episode = new LaggingFollower(this.members, ports, electionMs(this.#world.settings));
+    const laggingFollower = () => episode.begin();
+    return { ...faults, actionsByRate: { ...faults.actionsByRate, laggingFollower, ...this.#calls?.chaos(ports) } };
   }
 
   end(world: QuiescingWorld, history: ClientHistory): void {

@@ -42,6 +42,7 @@ export function perform(world: World, action: Action): void {
     case "request":
     case "watch":
     case "upgrade":
+    case "damage":
       world.system.perform?.(action);
       break;
     default:

@@ -88,6 +88,8 @@ export type Action = { readonly at: number } & (
   | { readonly type: "watch"; readonly watcher: string; readonly node: string }
   /** The member restarts with the newest version. */
   | { readonly type: "upgrade"; readonly node: string }
+  /** Damages a WAL segment that the member keeps only for a follower. `seed` chooses the segment and the damage. */
+  | { readonly type: "damage"; readonly node: string; readonly seed: number }
 );
 
 /** The message types that can be held. Each response type maps to its request type. */

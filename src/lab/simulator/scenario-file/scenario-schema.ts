@@ -92,6 +92,7 @@ const decision = z.discriminatedUnion(
     z.strictObject({ type: z.literal("request"), at: ms, node, request: memberRequest }),
     z.strictObject({ type: z.literal("watch"), at: ms, watcher: z.string().regex(/^w\d+$/), node }),
     z.strictObject({ type: z.literal("upgrade"), at: ms, node }),
+    z.strictObject({ type: z.literal("damage"), at: ms, node, seed: integerBetween(0, 2 ** 32 - 1) }),
     z.strictObject({ type: z.literal("message"), link, n: count, arrivesAfter: z.array(ms) }),
     z.strictObject({ type: z.literal("slow"), node, step, n: count, ms }),
     z.strictObject({ type: z.literal("sync-error"), node, n: count, ...crashFields }),
@@ -105,7 +106,7 @@ const decision = z.discriminatedUnion(
   {
     error:
       "must have a known type: operation, crash, wipe, pause, partition, clog, hold, release, stall, membership, transfer, campaign, " +
-      "death-notice, request, watch, upgrade, message, slow, sync-error, misread, die or outsiders",
+      "death-notice, request, watch, upgrade, damage, message, slow, sync-error, misread, die or outsiders",
   },
 );
 
@@ -142,6 +143,7 @@ const limits = z.strictObject({
   quotaBytes: limit,
   memoryBytesMax: limit,
   logBytesMax: limit,
+  replayWindowBytes: limit,
   singleMemberLogBytesMax: limit,
   diskLogBytesMin: limit,
   commitBytes: limit,

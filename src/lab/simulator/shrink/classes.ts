@@ -22,7 +22,7 @@ const CLASSES: readonly DecisionFilter[] = [
   ({ type }) => type === "hold" || type === "release",
   ({ type }) => type === "stall",
   ({ type }) => type === "pause",
-  ({ type }) => type === "wipe",
+  ({ type }) => type === "wipe" || type === "damage",
   ({ type }) => type === "membership",
   ({ type }) => type === "transfer" || type === "campaign",
   ({ type }) => type === "death-notice",
