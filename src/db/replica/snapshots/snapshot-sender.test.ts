@@ -10,7 +10,10 @@ const NEEDS_SNAPSHOT = {
   ...{ lastIncludedIndex: 9, lastIncludedTerm: 1, membership: membershipOf(["a", "b"]) },
   ...{ offset: 0, totalBytes: 1, chunk: Uint8Array.of(1) },
 };
-const LEADER = { role: "leader", term: 1, lastApplied: 9, snapshotAt: (_) => ({ lastIncludedIndex: 9 }) } as RaftNode;
+const LEADER = {
+  ...{ role: "leader", term: 1, lastApplied: 9, followerPositions: [] as RaftNode["followerPositions"] },
+  snapshotAt: (_) => ({ lastIncludedIndex: 9 }),
+} as RaftNode;
 const isArchived = (): boolean => false;
 const RECEIVING = { type: "StoreChunkResponse", from: "b", to: "a", term: 1, state: "receiving" } as const;
 
@@ -141,4 +144,17 @@ test("an aborted snapshot transfer is retried with exponential backoff, until th
   assert.deepEqual(Array.from({ length: 7 }, ticksUntilRetry), [10, 20, 40, 80, 160, 300, 300]);
   sender.installed("b");
   assert.equal(ticksUntilRetry(), 10);
+});
+
+test("no snapshot transfer starts while the follower is silent", () => {
+  const follower = { id: "b", index: 9, needsSnapshot: true, silentTimeouts: 1.5 };
+  const node = { ...LEADER, followerPositions: [follower] as RaftNode["followerPositions"] } as RaftNode;
+  const openStore = () => ({ appliedIndex: 9, chunks: threeChunks() });
+  const parts = { node, outbox: new ReplicaOutbox(), openStore, isArchived };
+  const sender = new SnapshotSender("a", parts, { chunksInFlightMax: 1 });
+  sender.pass(NEEDS_SNAPSHOT);
+  assert.equal(sender.resumeIndexOf("b"), undefined);
+  follower.silentTimeouts = 0;
+  sender.pass(NEEDS_SNAPSHOT);
+  assert.equal(sender.resumeIndexOf("b"), 9);
 });

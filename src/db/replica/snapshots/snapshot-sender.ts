@@ -117,6 +117,8 @@ export class SnapshotSender {
     const heartbeat = { ...message, chunk: NO_BYTES };
     const backoff = this.backoffs.get(message.to);
     if (backoff !== undefined && backoff.remainingTicks > 0) return heartbeat;
+    // No entries are retained for a follower that is down, so the store could be outdated by the time it returns.
+    if (!this.streams.has(message.to) && this.isSilent(message.to)) return heartbeat;
     const stream = this.streamFor(message);
     if (stream.isDurable) return this.announce(message, stream);
     stream.held = message;
@@ -202,6 +204,10 @@ export class SnapshotSender {
     const isUsable = this.node.firstIndex - 1 <= index && index <= stream.position.lastIncludedIndex;
     if (isUsable) stream.position = positionOf(message);
     return { ...message, ...stream.position };
+  }
+
+  private isSilent(follower: NodeId): boolean {
+    return this.node.followerPositions.some(({ id, silentTimeouts }) => id === follower && silentTimeouts >= 1);
   }
 
   /** Whether the entries after `index` can still be sent. */
