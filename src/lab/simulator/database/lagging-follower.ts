@@ -8,6 +8,8 @@ import type { SimulatedMember } from "./member.ts";
 
 /** An episode writes about this often per election timeout. */
 const WRITES_PER_TIMEOUT = 20;
+/** The retention ends at the size of the store, so the writes leave data that a compaction cannot remove. */
+const KEY_COUNT = 40;
 /** The maximum number of election timeouts that an episode waits for a leader change. */
 const WAIT_MAX = 5;
 
@@ -61,7 +63,7 @@ export class LaggingFollower {
     const followers = this.#members.filter((member) => member !== leader && member.running !== undefined);
     if (leader === undefined || followers.length === 0) return this.#end();
     const follower = prng.pick(followers);
-    const damageChance = prng.pick([0, 0, 0.3]);
+    const damageChance = prng.pick([0, 0.5]);
     const write = () => {
       this.#writeAt(this.#leader());
       const isRetaining = (leader.running?.replica.logNeeds.reclaimableBytes ?? 0) > 0;
@@ -103,8 +105,9 @@ export class LaggingFollower {
 
   #writeAt(member: SimulatedMember | undefined): void {
     if (member === undefined) return;
-    const value = `backlog ${++this.#writeCount}`.padEnd(100);
-    this.#ports.perform({ type: "request", node: member.id, request: { kind: "put-held", keys: ["backlog"], value } });
+    const keys = [`backlog ${++this.#writeCount % KEY_COUNT}`];
+    const value = `backlog ${this.#writeCount}`.padEnd(100);
+    this.#ports.perform({ type: "request", node: member.id, request: { kind: "put-held", keys, value } });
   }
 
   #isolate({ id }: SimulatedMember): void {
