@@ -8,7 +8,7 @@ export type ReplicationMode =
   | "eager"
   /**
    * Sends entries only to a bare majority, which minimizes the number of messages. The followers take turns, and each
-   * catches up when it is next chosen or receives a heartbeat.
+   * catches up when it is next chosen or receives a heartbeat. This is equally safe, but followers lag further behind.
    */
   | "thrifty";
 
@@ -18,7 +18,8 @@ export type TransportKind =
   | "datagram"
   /**
    * Messages are seldom lost, but may queue for long. Entries are sent again only when a follower reports a gap
-   * (stream-transport.ts).
+   * (stream-transport.ts). A new leader needs one more round trip for its first commit, and snapshot chunks are still
+   * sent again after `resendTicks`. A leader whose entries are lost repeatedly transfers its leadership.
    */
   | "stream";
 
@@ -27,15 +28,19 @@ export interface RaftConfig {
   readonly id: NodeId;
   /**
    * The length of a tick in ms. Leases are measured with the clock (`now`) rather than in ticks, because a suspended
-   * process misses ticks.
+   * process misses ticks. Default: 100.
    */
   readonly tickMs: number;
   /**
    * A follower that hears from no leader campaigns after a random timeout between electionTimeoutTicks and 2 *
-   * electionTimeoutTicks - 1 (§5.2).
+   * electionTimeoutTicks - 1 (§5.2). A shorter timeout gives a faster failover, but it should last at least ten round
+   * trips, and longer than the usual pauses of the process or its disk. Default: 10.
    */
   readonly electionTimeoutTicks: number;
-  /** A follower that was sent nothing for this long receives a heartbeat. Less than half of electionTimeoutTicks. */
+  /**
+   * A follower that was sent nothing for this long receives a heartbeat. Less than half of electionTimeoutTicks.
+   * Default: 1.
+   */
   readonly heartbeatTicks: number;
   /**
    * How long a node rejects vote requests after hearing from a leader (§6), which also bounds the leader's lease.
@@ -45,25 +50,38 @@ export interface RaftConfig {
   readonly leaseTicks?: number;
   /**
    * For this long after its start, a node that has neither followed a leader nor led needs the pre-vote of every voter
-   * (unanimous-start.ts). Measured by the clock. Default: 0, a majority always suffices.
+   * (unanimous-start.ts). Measured by the clock. This keeps a node whose disk was restored to an older state from
+   * helping to elect an outdated leader, but a voter that stays down delays the first election until the period ends.
+   * Default: 0, a majority always suffices.
    */
   readonly unanimousStartTicks?: number;
-  /** An unanswered message is considered lost after this long. */
+  /**
+   * An unanswered message is considered lost after this long. If that is less than a round trip plus a disk sync,
+   * messages are sent twice. Default: 5.
+   */
   readonly resendTicks: number;
+  /** Default: "eager". */
   readonly replication: ReplicationMode;
-  /** Default: "datagram". "stream" requires eager replication. */
+  /** Default: "datagram". "stream" requires eager replication. A cluster can mix both kinds. */
   readonly transport?: TransportKind;
   /**
    * Serve linearizable reads by leader lease, without a message. Correct only if clocks drift apart less than
-   * `clockDriftMax`.
+   * `clockDriftMax`. When a quorum has responded to a message, the lease lasts for `leaseTicks` * (1 - `clockDriftMax`)
+   * from the time at which that message was sent. A leadership transfer disables it for the rest of the term. Default:
+   * false.
    */
   readonly leaseReads: boolean;
-  /** The bound on how much faster one clock may run than another, as a fraction (0.1 is 10 %). Shortens the lease. */
+  /**
+   * The bound on how much faster one clock may run than another, as a fraction (0.1 is 10 %). Shortens the lease.
+   * Default: 0.1.
+   */
   readonly clockDriftMax: number;
   readonly entriesPerMessageMax: number;
+  /** The size of the entries in one message. A larger entry is sent in a message of its own. Default: 1 MiB. */
   readonly messageBytesMax: number;
   readonly inflightMessagesMax: number;
   readonly inflightBytesMax: number;
+  /** A larger command is rejected. Default: 1.5 MiB. */
   readonly commandBytesMax: number;
   /** A leader with more uncommitted bytes refuses proposals. */
   readonly uncommittedBytesMax: number;
@@ -72,8 +90,12 @@ export interface RaftConfig {
    * Limits the committed entries per Ready, so that a backlog after a restart doesn't block the caller's other work.
    */
   readonly committedEntriesPerReadyMax: number;
+  /** The snapshot data that is sent per round trip. Default: 64 KiB. */
   readonly snapshotChunkBytesMax: number;
-  /** Compaction keeps up to this many bytes of entries for a lagging follower. One that needs more gets a snapshot. */
+  /**
+   * Compaction keeps up to this many bytes of entries for a lagging follower. One that needs more gets a snapshot.
+   * Default: 64 MiB.
+   */
   readonly catchUpBytesMax: number;
   /** A follower refuses larger snapshots. */
   readonly snapshotBytesMax: number;
@@ -125,8 +147,10 @@ export interface Logger {
 export type NodeOptions = RaftOptions & {
   /**
    * Seeds the election timeouts. A number is mixed with the id, so all nodes may share it. A string is used unchanged.
+   * Use a new random seed at each startup, and a fixed seed in tests.
    */
   readonly seed: number | string;
+  /** Receives a line for each election and each member fault. `console` is suitable. */
   readonly logger?: Logger;
 };
 

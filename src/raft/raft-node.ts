@@ -37,7 +37,7 @@ import { sendTimeoutNowIfCaughtUp, stepDown } from "./transfer.ts";
  * One Raft replica as a deterministic state machine. The caller, called the shell, does all I/O. Every input carries
  * `now`, a monotonic clock in ms that the shell reads when it handles the event. After inputs, while `hasReady()`, the
  * shell takes `ready()`, does what Ready says, and calls `advance()`. A broken invariant throws AssertionError; the
- * node must not be used afterwards.
+ * node must not be used afterwards. Messages from peers never cause that, and a rejected request returns its reason.
  */
 export class RaftNode {
   readonly #raft: Raft;
@@ -98,12 +98,18 @@ export class RaftNode {
     this.#handle(now, (raft) => noteDeath(raft, id));
   }
 
-  /** Appends a command to the leader's log. The array must not be changed afterwards. */
+  /**
+   * Appends a command to the leader's log. The array must not be changed afterwards. Commands that are proposed before
+   * the next Ready share their messages and one sync. If a rejection names a `leader`, retry on that node.
+   */
   propose(command: Uint8Array, now: number): ProposeResult {
     return this.#handle(now, (raft) => handlePropose(raft, command));
   }
 
-  /** Appends a change of the membership; see changeMembership. Only one change at a time is possible. */
+  /**
+   * Appends a change of the membership; see changeMembership. Only one proposal can be in progress at a time, but it
+   * can contain several changes. A leader that removes itself steps down when the change is committed.
+   */
   proposeMembership(changes: readonly MembershipChange[], now: number): ProposeResult {
     return this.#handle(now, (raft) => handleProposeMembership(raft, changes));
   }
@@ -138,7 +144,7 @@ export class RaftNode {
 
   /**
    * Starts to transfer leadership to `target`. The transfer is complete when this node is no longer the leader, and is
-   * abandoned after an election timeout.
+   * abandoned after an election timeout. Proposals are rejected meanwhile.
    */
   transferLeadership(target: NodeId, now: number): RequestResult {
     return this.#handle(now, (raft) => handleTransferLeadership(raft, target));
@@ -173,7 +179,7 @@ export class RaftNode {
   /**
    * Discards log entries that a durable snapshot at `index` covers (§7). Keeps the newest `keepEntries` of them for
    * lagging followers. By default it keeps those that responsive followers still need, up to `catchUpBytesMax`. `index`
-   * must be applied. A snapshot older than the current one is ignored.
+   * must be applied. A snapshot older than the current one is ignored. A snapshot transfer is never aborted.
    */
   compact({ index, state, keepEntries }: { index: LogIndex; state: Uint8Array; keepEntries?: number }): void {
     this.#change((raft) => compact(raft, { index, state, keepEntries }));
@@ -264,7 +270,8 @@ export class RaftNode {
 
   /**
    * Reports that the writes of a Ready are durable. A leader counts them towards the commit index immediately, even if
-   * earlier entries are still being applied. Throws AssertionError if an earlier Ready isn't written yet.
+   * earlier entries are still being applied. A shell that pipelines its Readys calls this and `applied` instead of
+   * `advance`. Throws AssertionError if an earlier Ready isn't written yet.
    */
   written(ready: Ready): void {
     this.#change((raft) => this.#noteWritten(raft, ready));
