@@ -104,6 +104,15 @@ test("a follower that is silent for some seconds keeps its snapshot transfer", (
   follower.member.modifyDisk((_disk, engines) => assert.deepEqual(engines.list(), ["store-2"]));
 });
 
+test("a follower whose disk stalls while it installs the snapshot needs no other one", () => {
+  const { cluster, follower, write } = duringTransfer();
+  write(100);
+  // The stall outlasts the timeout of the transfer.
+  follower.member.stall(["sync"], 18_000);
+  write(200);
+  requireCaughtUp(cluster, { snapshots: 1 });
+});
+
 test("a follower that is down for some seconds during the replay needs no other snapshot", () => {
   const { cluster, leader, follower, write } = duringTransfer();
   write(100);

@@ -15,6 +15,7 @@ import {
   type ReplicaLimits,
 } from "../../../src/db/replica/index.ts";
 import { Wal } from "../../../src/db/wal/index.ts";
+import type { Situation } from "../../../src/lab/simulator/coverage.ts";
 import {
   createWorld,
   type DatabaseSystem,
@@ -194,7 +195,7 @@ export class Cluster {
   }
 
   /** How often a situation of the simulator's coverage has occurred. */
-  countOf(situation: string): number {
+  countOf(situation: Situation): number {
     return this.#world.coverage.counts()[situation] ?? 0;
   }
 

@@ -113,8 +113,8 @@ export const logBugs: readonly PlantedBug[] = [
     ],
     [
       "db/replica/snapshots/log-retention.ts",
-      "if (resumeIndex !== undefined) indexes.set(id, resumeIndex);",
-      "if (resumeIndex !== undefined && this.parts.node.isSendingSnapshot) indexes.set(id, resumeIndex);",
+      "if (!archive.continuesFrom(follower.resumeIndex)) continue;",
+      "if (!archive.continuesFrom(follower.resumeIndex) || !follower.needsSnapshot) continue;",
     ],
   ),
   memberBug(

@@ -14,9 +14,10 @@ const CATCH_UP_SILENT_TIMEOUTS_MAX = 30;
 export interface ActiveFollower extends FollowerPosition {
   /**
    * The index after which the follower needs the log. It differs from `index` during a transfer, because the store that
-   * is being sent is usually newer than Raft's snapshot. Undefined while the follower waits for a transfer to begin.
+   * is being sent is usually newer than Raft's snapshot.
    */
-  readonly resumeIndex: LogIndex | undefined;
+  readonly resumeIndex: LogIndex;
+  /** Whether the follower is receiving a snapshot, the entries that followed it, or entries from the WAL. */
   readonly isCatchingUp: boolean;
 }
 
@@ -38,10 +39,10 @@ export class ActiveFollowers {
     this.lagEntriesMax = lagEntriesMax;
   }
 
-  /** Returns the followers that have responded recently, and updates `isCatchingUp`. */
+  /** Returns the followers that have responded recently. */
   poll(): readonly ActiveFollower[] {
     const positions = this.parts.node.followerPositions.filter(({ id, silentTimeouts }) => {
-      return silentTimeouts < (this.isCatchingUp(id) ? CATCH_UP_SILENT_TIMEOUTS_MAX : SILENT_TIMEOUTS_MAX);
+      return silentTimeouts < (this.wasCatchingUp(id) ? CATCH_UP_SILENT_TIMEOUTS_MAX : SILENT_TIMEOUTS_MAX);
     });
     this.active = positions.map((position) => ({
       ...position,
@@ -51,20 +52,16 @@ export class ActiveFollowers {
     return this.active;
   }
 
-  /** Whether the follower is receiving a snapshot, the entries that followed it, or entries from the WAL. */
-  isCatchingUp(follower: NodeId): boolean {
+  private wasCatchingUp(follower: NodeId): boolean {
     return this.active.some(({ id, isCatchingUp }) => id === follower && isCatchingUp);
   }
 
-  get isAnyCatchingUp(): boolean {
-    return this.active.some(({ isCatchingUp }) => isCatchingUp);
-  }
-
-  private resumeIndexOf({ id, index, needsSnapshot }: FollowerPosition): LogIndex | undefined {
-    if (needsSnapshot) return this.parts.sender.resumeIndexOf(id);
+  private resumeIndexOf({ id, index, needsSnapshot }: FollowerPosition): LogIndex {
+    const previousIndex = this.active.find((follower) => follower.id === id)?.resumeIndex ?? index;
+    // A transfer can time out while a follower with a stalled disk is still installing its store.
+    if (needsSnapshot) return this.parts.sender.resumeIndexOf(id) ?? previousIndex;
     // Each new connection resets a learner's index to 0 until it responds, but it has usually kept its log.
-    if (index === 0) return this.active.find((follower) => follower.id === id)?.resumeIndex ?? 0;
-    return index;
+    return index === 0 ? previousIndex : index;
   }
 
   private isFarBehind({ id, index, needsSnapshot }: FollowerPosition): boolean {
@@ -72,6 +69,6 @@ export class ActiveFollowers {
     if (needsSnapshot || archive.isServing(id)) return true;
     // With large values, `lagEntriesMax` entries can be more than the log in memory holds.
     const caughtUpIndex = Math.max(node.lastApplied - this.lagEntriesMax, node.firstIndex - 1);
-    return this.isCatchingUp(id) && index < caughtUpIndex;
+    return this.wasCatchingUp(id) && index < caughtUpIndex;
   }
 }

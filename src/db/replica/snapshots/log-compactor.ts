@@ -212,7 +212,7 @@ export class LogCompactor {
   private targetBySize(freeBytes: number): LogIndex {
     const affordableIndexes = this.followers
       .poll()
-      .map(({ index, resumeIndex }) => resumeIndex ?? index)
+      .map(({ resumeIndex }) => resumeIndex)
       .filter((index) => index > this.compactedIndex && this.limitExceededAfter(index, freeBytes) === undefined);
     return Math.min(this.halvingIndex(this.node.firstIndex), ...affordableIndexes);
   }

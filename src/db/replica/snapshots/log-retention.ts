@@ -9,7 +9,7 @@
 import type { LogIndex, NodeId, RaftNode } from "../../../raft/index.ts";
 import type { Wal } from "../../wal/index.ts";
 import type { LogLimit, ReplicaObserver } from "../observer.ts";
-import type { ActiveFollowers } from "./active-followers.ts";
+import type { ActiveFollower, ActiveFollowers } from "./active-followers.ts";
 import type { Compaction, WalArchive } from "./wal-archive.ts";
 
 interface Parts {
@@ -37,12 +37,14 @@ export class LogRetention {
 
   /** Compacts Raft's log, and retains what active followers need. `cause` is the limit that forces this, if any. */
   compact(compaction: Compaction, cause: LogLimit | undefined): void {
-    const { node, archive, canProbeStores } = this.parts;
-    const lagging = [...this.resumeIndexes()].filter(([, index]) => index < compaction.index - compaction.keepEntries);
+    const { node, archive, followers, canProbeStores } = this.parts;
+    const lastDropped = compaction.index - compaction.keepEntries;
+    const lagging = followers.poll().filter(({ resumeIndex }) => resumeIndex < lastDropped);
     if (lagging.length > 0 && canProbeStores()) {
       archive.compact(compaction);
     } else {
-      for (const [id, index] of lagging) if (cause && index >= node.firstIndex - 1) this.reportOverrun(id, cause);
+      const cutOff = lagging.filter(({ resumeIndex }) => resumeIndex >= node.firstIndex - 1);
+      if (cause !== undefined) for (const follower of cutOff) this.reportOverrun(follower, cause);
       node.compact(compaction);
     }
     this.update();
@@ -51,24 +53,17 @@ export class LogRetention {
   /** Releases the entries that no follower needs any more, and those that exceed a limit. */
   update(): void {
     const { archive, followers, storeBytes } = this.parts;
-    const resumeIndexes = this.resumeIndexes();
-    this.storeBytesMax = Math.max(storeBytes(), followers.isAnyCatchingUp ? this.storeBytesMax : 0);
+    const active = followers.poll();
+    if (!active.some(({ isCatchingUp }) => isCatchingUp)) this.storeBytesMax = 0;
+    this.storeBytesMax = Math.max(this.storeBytesMax, storeBytes());
     const retained = new Map<NodeId, LogIndex>();
-    for (const [id, index] of resumeIndexes) {
-      if (!archive.continuesFrom(index)) continue;
-      const limit = this.limitExceededAfter(index);
-      if (limit === undefined) retained.set(id, index);
-      else this.reportOverrun(id, limit);
+    for (const follower of active) {
+      if (!archive.continuesFrom(follower.resumeIndex)) continue;
+      const limit = this.limitExceededAfter(follower.resumeIndex);
+      if (limit === undefined) retained.set(follower.id, follower.resumeIndex);
+      else this.reportOverrun(follower, limit);
     }
     archive.retain(retained);
-  }
-
-  /** For each active follower that is going to need entries, the index after which it needs them. */
-  private resumeIndexes(): ReadonlyMap<NodeId, LogIndex> {
-    const indexes = new Map<NodeId, LogIndex>();
-    for (const { id, resumeIndex } of this.parts.followers.poll())
-      if (resumeIndex !== undefined) indexes.set(id, resumeIndex);
-    return indexes;
   }
 
   private limitExceededAfter(index: LogIndex): LogLimit | undefined {
@@ -80,8 +75,7 @@ export class LogRetention {
     return undefined;
   }
 
-  private reportOverrun(follower: NodeId, limit: LogLimit): void {
-    const { followers, observer } = this.parts;
-    if (followers.isCatchingUp(follower)) observer.catchUpOverrun?.(follower, limit);
+  private reportOverrun({ id, isCatchingUp }: ActiveFollower, limit: LogLimit): void {
+    if (isCatchingUp) this.parts.observer.catchUpOverrun?.(id, limit);
   }
 }
