@@ -1,8 +1,10 @@
 // The conditions of the member table: ordinary events on a member's host.
+import assert from "node:assert/strict";
 import { existsSync, globSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { secureFlags } from "../../../support/cluster/secure-flags.ts";
+import { throttle } from "../../../support/cluster/throttle.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { MIB } from "../../../support/private-volume.ts";
 import { temporaryDirectory } from "../../../support/temporary-directory.ts";
@@ -105,6 +107,15 @@ export const CONDITIONS: Readonly<Record<string, Condition>> = {
     deployment.setConnected(0, false);
     return () => deployment.setConnected(0, true);
   }),
+  // It applies to new connections, so only to operations that reconnect the third member.
+  "slow-link": {
+    only: "production",
+    operations: { production: ["snapshot", "snapshot-under-writes"] },
+    begin: ({ cluster }, afterwards) => {
+      const link = throttle(cluster.links ?? assert.fail(), 2, 4 * MIB);
+      afterwards(() => Object.assign(link, { bytesPerSecond: Number.POSITIVE_INFINITY }));
+    },
+  },
 };
 
 /** Fills the volumes, and lets the members measure them. */

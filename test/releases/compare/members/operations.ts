@@ -243,6 +243,34 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       assert.equal((await client.get("scattered/", { prefix: true })).kvs.length, keys.length); // 36 MB in one response
     },
   },
+  // This one also leaves the members with a small log.
+  "snapshot-under-writes": {
+    only: "production",
+    conditions: ["normal", "slow-link"],
+    async run({ deployment, start }) {
+      const { cluster } = deployment;
+      const follower = cluster.member(2);
+      for (const member of cluster.members) member.addFlags("--max-log-bytes=2000000");
+      await restartMembers(deployment);
+      deployment.setConnected(2, false);
+      await Promise.all(cluster.members.slice(0, 2).map((member) => member.ready()));
+      await using client = deployment.connect({ endpoints: cluster.clientUrls.slice(0, 2) });
+      await using reader = deployment.connect({ endpoints: follower.clientUrl });
+      await deployment.putAll(client, numberedKeys("missed/", 3000), "m".repeat(8000));
+      await delay(5000); // the leader stops retaining entries for a follower after two election timeouts
+      await start();
+      const logLength = follower.log.length;
+      const snapshots = () => follower.log.slice(logLength).split("installed a snapshot").length - 1;
+      deployment.setConnected(2, true);
+      // These writes use at most 1.6 MB/s, which is less than half of a slow link.
+      for (let hasCaughtUp = false; !hasCaughtUp && snapshots() <= 1; ) {
+        const revision = await deployment.putAll(client, numberedKeys("meanwhile/", 100), "m".repeat(8000));
+        await delay(500);
+        hasCaughtUp = (await reader.get("meanwhile/0", { serializable: true })).header.revision >= revision;
+      }
+      check(snapshots() === 1, "wrong result", snapshots() === 0 ? "no snapshot was sent" : "several snapshots");
+    },
+  },
 };
 
 /** Restarts one member at a time. */
