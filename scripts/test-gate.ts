@@ -27,8 +27,8 @@ export const OUTSIDE_GATE = [
   "test/cli/{declarative,interruptions,large-recovery,offline-interruptions,unusual-input,without-quorum}.e2e.test.ts",
   "test/db/replica/{long-commands,memory}.sim.test.ts",
   "test/embedded/{code-cache,full-volume,hosts,page,restore-time,root,short-runs,unattended}.e2e.test.ts",
-  "test/server/{cluster/{apart,late-mounts,slow-link},process/memory-limits}.e2e.test.ts",
-  "test/server/storage/{compressed-volume,full-volume,large-store,low-disk,sqlite-shell}.e2e.test.ts",
+  "test/server/{cluster/{apart,catch-up,late-mounts,slow-link},process/memory-limits}.e2e.test.ts",
+  "test/server/storage/{compressed-volume,full-volume,large-store,low-disk,retained-wal,sqlite-shell}.e2e.test.ts",
 ];
 
 /** Whether the gate runs a test file, given by its path relative to the repository's root. */

@@ -16,12 +16,14 @@ const LISTED: Readonly<Record<string, string>> = {
   "test/etcd/differential/tester.e2e.test.ts": "only etcd 3.4 carries these requests out",
   // A container usually gets its cgroup read-only.
   "test/deploy/image.deploy.test.ts": "needs the right to create a memory cgroup below its own",
+  "test/server/cluster/catch-up.e2e.test.ts": "needs the right to create a memory cgroup below its own",
   // An unprivileged container has no loop devices.
   "test/embedded/full-volume.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/scripts/compare-releases.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/full-volume.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/kept-sqlite-wal.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/power-loss.e2e.test.ts": NEEDS_LOOP_DEVICES,
+  "test/server/storage/retained-wal.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/sqlite-shell.e2e.test.ts": NEEDS_LOOP_DEVICES,
 };
 

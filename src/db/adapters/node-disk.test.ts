@@ -4,7 +4,7 @@ import path from "node:path";
 import test from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import type { Entry } from "../../raft/index.ts";
-import { StorageError, Wal } from "../wal/index.ts";
+import { type ReadOperation, StorageError, Wal } from "../wal/index.ts";
 import { NodeDisk } from "./node-disk.ts";
 
 const OPTIONS = { identity: { clusterId: 1n, memberId: 2n }, nonce: 99, segmentBytes: 16_384 };
@@ -55,6 +55,17 @@ test("NodeDisk reads a whole file, including data after megabytes of zeros", asy
   const disk = new NodeDisk(directory);
   assert.equal(Buffer.compare(disk.read("file") ?? assert.fail("the file is missing"), bytes), 0);
   await disk.close();
+});
+
+test("a NodeDisk read stops at the end of the file, and reports a failure without throwing", async () => {
+  const directory = temporaryDirectory();
+  writeFileSync(path.join(directory, "file"), Uint8Array.of(1, 2, 3));
+  const disk = new NodeDisk(directory);
+  const readOf = (name: string): ReadOperation => ({ type: "read", name, at: 1, into: new Uint8Array(3) });
+  const [found, missing] = [readOf("file"), readOf("missing")];
+  await disk.runAll([found, missing]);
+  assert.deepEqual([found.into, found.error], [Uint8Array.of(2, 3, 0), undefined]);
+  assert.match(missing.error ?? "", /ENOENT/);
 });
 
 test("a NodeDisk error names the operation and the file", async () => {

@@ -26,3 +26,11 @@ test("the warning that a follower needs another snapshot names the setting to ch
   observer.catchUpOverrun?.("a", { kind: "size", bytes: 1000 });
   assert.match(lines.join(), /another snapshot.*raise --max-log-bytes/);
 });
+
+test("the warnings about a failed catch-up from the WAL name its cause", () => {
+  const { lines, observer } = logged();
+  observer.catchUpOverrun?.("a", { kind: "store", bytes: 1000 });
+  observer.logUnreadable?.("1.wal: record 7 at byte 512 is damaged");
+  assert.match(lines[0] ?? "", /another snapshot.*the size of the store.*faster connection.*reduce the write rate/);
+  assert.match(lines[1] ?? "", /another snapshot.*unreadable; check this member's disk/);
+});

@@ -1,0 +1,58 @@
+// A follower catches up from the leader's WAL, with bounded memory on both sides.
+import assert from "node:assert/strict";
+import { globSync } from "node:fs";
+import { test } from "node:test";
+import { anonymousBytes } from "../../../bench/peer/usage.ts";
+import { MemoryCgroup, skipWithoutCgroups } from "../../deploy/cgroup.ts";
+import { checkOut, skipWithout } from "../../releases/releases.ts";
+import { eventually } from "../../support/eventually.ts";
+import { MIB } from "../../support/private-volume.ts";
+import { duringTransfer, TIMEOUT_MS } from "./slow-join.ts";
+
+const RELEASE_0_6_1 = "aed5dd1e";
+/** The memory limit in the Helm chart's values.yaml. */
+const CHART_MEMORY_MIB = 1024;
+/** A log without retention occupies at most this many segments. */
+const USUAL_SEGMENTS = 3;
+
+function segmentsIn(directory: string): number {
+  return globSync("**/*.wal", { cwd: directory }).length;
+}
+
+test("a member on a slow link catches up with one snapshot, and the leader then deletes its old segments", async (t) => {
+  const { leader, follower, link, write, catchUp, snapshots } = await duringTransfer(t);
+  await write(80);
+  assert.ok(segmentsIn(leader.dataDir) > USUAL_SEGMENTS);
+  link.bytesPerSecond = 20 * MIB;
+  await catchUp();
+  assert.equal(snapshots(), 1, leader.log + follower.log);
+  assert.doesNotMatch(leader.log, /another snapshot/);
+  await eventually("the segments are deleted", () => segmentsIn(leader.dataDir) <= USUAL_SEGMENTS);
+});
+
+for (const release of [undefined, RELEASE_0_6_1] as const) {
+  const name = release === undefined ? "a follower" : "a follower of release 0.6.1";
+  const skip = skipWithoutCgroups() || (release !== undefined && skipWithout(release));
+  test(`${name} replays a backlog that exceeds the chart's memory limit`, { skip, timeout: TIMEOUT_MS }, async (t) => {
+    const { leader, follower, link, write, catchUp, snapshots } = await duringTransfer(t, (members, resources) => {
+      const { directory } = resources.use(new MemoryCgroup(CHART_MEMORY_MIB * MIB));
+      members.follower.prefix = ["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', directory];
+      members.follower.checkout = release && checkOut(release);
+    });
+    const peaks = new Map([leader, follower].map((member) => [member, 0]));
+    const sampler = setInterval(() => {
+      for (const [member, peak] of peaks)
+        if (member.pid !== undefined) peaks.set(member, Math.max(peak, anonymousBytes(member.pid) / MIB));
+    }, 50);
+    t.after(() => clearInterval(sampler));
+    await write(1.25 * CHART_MEMORY_MIB);
+    link.bytesPerSecond = Number.POSITIVE_INFINITY;
+    await catchUp();
+    clearInterval(sampler);
+    assert.equal(snapshots(), 1, leader.log + follower.log);
+    for (const [member, peak] of peaks) {
+      t.diagnostic(`${member === leader ? "leader" : "follower"}: ${Math.round(peak)} MiB`);
+      assert.ok(peak < CHART_MEMORY_MIB / 2, `${member.name} used ${peak} MiB`);
+    }
+  });
+}
