@@ -111,6 +111,14 @@ const TESTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "complete-taken-for-durable": "a received snapshot is reported as durable only after its engine has flushed it",
     "first-store-forgotten": "a snapshot that Raft has accepted is kept while the leader sends another",
   },
+  "src/db/wal/log-reader.test.ts": {
+    "overwritten-entry-read-back":
+      "a log reader skips overwritten entries, pauses at the last known term, and continues later",
+  },
+  "test/db/replica/catch-up-from-wal.test.ts": {
+    "retained-segments-deleted": "a follower receives the entries after its snapshot from the leader's WAL",
+    "retained-damage-stops-leader": "damage in a retained segment costs one snapshot, and doesn't stop the leader",
+  },
   "test/db/replica/leases.sim.test.ts": {
     "keep-alive-forgotten": "a renewed lease survives a leader change, and expires with its keys once renewals stop",
     "checkpoint-not-taken-back": "a keep-alive is not confirmed while a checkpoint with a shorter TTL is uncommitted",

@@ -80,7 +80,7 @@ test("a follower receives the entries after its snapshot from the leader's WAL",
   requireCaughtUp(cluster, { snapshots: 1 });
 });
 
-test("the WAL is neither retained nor read for a dead follower, or for a backlog that fits in memory", () => {
+test("the WAL is not read for a backlog that fits in memory", () => {
   const { cluster, leader, write } = duringTransfer({ transferMs: 500 });
   assert.equal(leader.replica.logNeeds.reclaimableBytes, 0);
   write(LOG_PUTS / 2);
@@ -211,17 +211,17 @@ function damageRetainedSegment(leader: Host, kind: "record" | "last record" | "f
   });
 }
 
-for (const kind of ["record", "last record", "file"] as const) {
-  test(`a damaged ${kind} in a retained segment costs one snapshot, and doesn't stop the leader`, () => {
+test("damage in a retained segment costs one snapshot, and doesn't stop the leader", () => {
+  for (const kind of ["record", "last record", "file"] as const) {
     const { cluster, leader, write } = duringTransfer();
     write(100);
     damageRetainedSegment(leader, kind);
-    write(30);
+    assert.doesNotThrow(() => write(30), kind);
     requireCaughtUp(cluster, { snapshots: 2 });
-    assert.equal(cluster.countOf("retained log unreadable"), 1);
-    assert.equal(cluster.leader, leader);
-  });
-}
+    assert.equal(cluster.countOf("retained log unreadable"), 1, kind);
+    assert.equal(cluster.leader, leader, kind);
+  }
+});
 
 test("a leader that crashes with a damaged retained segment starts again", () => {
   const { cluster, leader, write } = duringTransfer();

@@ -143,13 +143,13 @@ export const logBugs: readonly PlantedBug[] = [
   ),
   memberBug(
     {
-      name: "lost-entries-fill-the-window",
+      name: "retained-damage-stops-leader",
       number: 293,
-      does: "the leader waits forever for a follower's store to confirm entries from the WAL that were lost",
+      does: "a leader stops because a segment that it keeps only for a follower is damaged",
       kind: "L",
       ceiling: 500,
     },
-    ["db/replica/snapshots/wal-archive.ts", "    window.rewindTo(from);\n", ""],
+    ["db/replica/snapshots/wal-archive.ts", "observer.logUnreadable?.(result.damage);", "wal.fail(result.damage);"],
   ),
   memberBug(
     {
