@@ -4,6 +4,6 @@ export type { DiskOperation, DiskReader, ReadOperation } from "./disk.ts";
 export { CorruptionError, ForeignLogError, IncompatibleError, RECOVERY_ADVICE, StorageError } from "./errors.ts";
 export type { Identity } from "./file-header.ts";
 export { isLogFile, isTemporaryLogFile } from "./file-names.ts";
-export { LogReader, type ReadResult } from "./log-reader.ts";
+export { LogReader } from "./log-reader.ts";
 export type { Recovered } from "./recovery.ts";
 export { type Batch, type OpenedWal, Wal, type WalOptions, type Work } from "./wal.ts";

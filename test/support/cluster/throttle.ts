@@ -6,7 +6,7 @@ import type { PeerProxies } from "./peer-proxies.ts";
 const BURST_MS = 100;
 
 /** The rate, which may be changed at any time. Infinity removes the limit. */
-export interface Throttle {
+interface Throttle {
   bytesPerSecond: number;
 }
 
