@@ -68,7 +68,8 @@ export class RaftLog {
     assert(from >= this.firstIndex, "compacted entries cannot be read");
     const start = from - this.firstIndex;
     const entries = this.#entries.slice(start, Math.min(to - this.firstIndex + 1, start + entriesMax));
-    return bytesMax === undefined ? entries : leadingEntries(entries, bytesMax);
+    if (bytesMax === undefined) return entries;
+    return leadingEntries(entries, bytesMax);
   }
 
   /** Adds entries at the end. */

@@ -77,8 +77,8 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
 /** Returns the entries for one message, from memory or from the archive. */
 function nextEntries(raft: Raft, id: NodeId, from: LogIndex): Entry[] {
   if (isArchived(raft, from)) return archivedEntries(raft, id, from);
-  const { entriesPerMessageMax: entriesMax, messageBytesMax: bytesMax } = raft.config;
-  return raft.stateMachine.log.slice({ from, entriesMax, bytesMax });
+  const { config, stateMachine } = raft;
+  return stateMachine.log.slice({ from, entriesMax: config.entriesPerMessageMax, bytesMax: config.messageBytesMax });
 }
 
 /** Whether flow control allows another message, and the follower's next entries need not be loaded first. */

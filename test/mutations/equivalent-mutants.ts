@@ -101,7 +101,7 @@ export const equivalentMutants: readonly EquivalentMutant[] = [
   },
   {
     file: "handlers/append-entries-messages.ts",
-    line: "const agreement = log.lastPossibleAgreement({ index: Math.min(index, rejectedIndex - 1), term });",
+    line: "const agreement = lastPossibleAgreement(raft, { index: Math.min(index, rejectedIndex - 1), term });",
     was: " - 1",
     becomes: "",
     why: "at a rejected index the follower's term is lower than the leader's, so the search steps back anyway",

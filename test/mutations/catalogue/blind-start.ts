@@ -30,9 +30,9 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     patches: [
       {
         file: "src/server/storage/data-files.ts",
-        find: "await disk.perform(repairs);",
+        find: "if (!repairsFreeSpace) await disk.perform(repairs);",
         replace:
-          "if (recovered.created) record.openedLog({ forced: config.forceNewCluster });\n  await disk.perform(repairs);",
+          "if (recovered.created) record.openedLog({ forced: config.forceNewCluster });\n  if (!repairsFreeSpace) await disk.perform(repairs);",
       },
     ],
   },
