@@ -1,9 +1,11 @@
-// npm's `postpack` script: replaces the README's links into src/ with plain paths in the tarball, because the package
-// has no src/. Editing the tarball instead of README.md leaves the clone unchanged, even if packing fails halfway.
+// npm's `postpack` script: replaces the links into src/ with plain paths in the tarball, because the package has no
+// src/. Editing the tarball instead of the pages leaves the clone unchanged, even if packing fails halfway.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 
+/** The only pages that link to source files. */
+const PAGES = ["README.md", "docs/course/course.md"];
 /** A tar archive consists of blocks. Each file has one header block, followed by its content, padded with zeros. */
 const BLOCK_BYTES = 512;
 /** The byte ranges of a header's fields. Numbers are in octal. */
@@ -12,7 +14,7 @@ const SIZE = [124, 136] as const;
 const CHECKSUM = [148, 156] as const;
 
 function unlinkSources(markdown: string): string {
-  return markdown.replaceAll(/\[([^\]]+)\]\((src\/[^)]+)\)/g, "$1 (`$2`)");
+  return markdown.replaceAll(/\[([^\]]+)\]\((?:\.\.\/)*(src\/[^)]+)\)/g, "$1 (`$2`)");
 }
 
 /** Returns the archive with the text of one file changed. Throws if the archive has no such file. */
@@ -58,9 +60,10 @@ const tarball = path.resolve(INIT_CWD, npm_config_pack_destination, `${name}-${v
 
 // `npm publish` and a dry run keep their tarball in memory, so a file of that name would be from an earlier run.
 if (npm_command === "pack" && npm_config_dry_run !== "true" && existsSync(tarball)) {
-  const archive = editFile(gunzipSync(readFileSync(tarball)), "package/README.md", unlinkSources);
+  let archive: Buffer = gunzipSync(readFileSync(tarball));
+  for (const page of PAGES) archive = editFile(archive, `package/${page}`, unlinkSources);
   writeFileSync(tarball, gzipSync(archive, { level: 9 }));
-  console.error(`Rewrote the README's links in ${tarball}. The checksums that npm prints are from before this step.`);
+  console.error(`Rewrote the links into src/ in ${tarball}. The checksums that npm prints are from before this step.`);
 } else {
-  console.error("warning: the README's links into src/ were not rewritten; run npm pack, and publish its tarball");
+  console.error("warning: the links into src/ were not rewritten; run npm pack, and publish its tarball");
 }

@@ -235,6 +235,7 @@ test("the packed README links only to packaged files, and the clone's README kee
   const [, label, source] = /\[([^\]]+)\]\((src\/[^)]+)\)/.exec(original) ?? assert.fail("no link into src/");
   assert.ok(readme.includes(`${label} (\`${source}\`)`));
   assert.equal(readme.split("\n").length, original.split("\n").length);
+  assert.doesNotMatch(readFileSync(path.join(installed, "docs/course/course.md"), "utf8"), /\]\([./]*src\//);
 });
 
 test("the example service runs from the installed package", async () => {
