@@ -121,7 +121,9 @@ groups:
         annotations:
           summary: "A follower of {{ $labels.instance }} needs another snapshot, because the writes during its catch-up exceeded the log's {{ $labels.limit }} limit."
           description: >-
-            Reduce the write rate until the follower has caught up, or raise the limit as the leader's log describes. See
+            With the limit "store", the backlog outgrew the database, so the follower's link or disk is slower than the
+            writes. Make it faster, or reduce the write rate until the follower has caught up. With "disk", free up space on
+            the leader or enlarge its volume. With "size" or "memory", finish upgrading the cluster. See
             docs/operate/membership.md#catching-up-under-heavy-write-load.
 
       - alert: KeelsonQuotaAlmostFull

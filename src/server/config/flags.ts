@@ -172,7 +172,7 @@ export const FLAGS = {
     "limits",
     integerValue({ from: 0, to: 64 * 1024 ** 3 }),
     "0",
-    "maximum size of the Raft log in memory, which must hold the writes made while a follower catches up; default: 128 MiB, 16 MiB for a single member, or less under a memory limit",
+    "maximum size of the Raft log in memory; a follower that is catching up gets older entries from the disk; default: 128 MiB, 16 MiB for a single member, or less under a memory limit",
   ),
   "auto-compaction-mode": flag(
     "limits",
