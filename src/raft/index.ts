@@ -1,6 +1,5 @@
 // keelson/raft: the pure Raft core.
 export { AssertionError } from "../base/index.ts";
-export type { LogArchive } from "./archive.ts";
 export {
   type InitialState,
   type Logger,
@@ -15,6 +14,7 @@ export type { Entry, EntryPayload, HardState, LogIndex, NodeId, Snapshot, Term }
 export { entryBytes } from "./entry.ts";
 export type { ProposeResult, Refusal, RequestResult } from "./handlers/client-messages.ts";
 export type { SliceBounds } from "./log.ts";
+export type { LogArchive } from "./log-archive.ts";
 export {
   changeMembership,
   isJoint,

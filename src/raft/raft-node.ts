@@ -1,6 +1,6 @@
 // The core's public API: events in, Ready out. receive.ts passes messages to their handlers.
 import { assert } from "../base/index.ts";
-import { isReadingArchive, type LogArchive } from "./archive.ts";
+import { isReadingArchive } from "./archive.ts";
 import { advanceCommit } from "./commit.ts";
 import { compact, snapshotAt } from "./compaction.ts";
 import { type InitialState, type NodeOptions, raftConfig, type TransportKind } from "./config.ts";
@@ -19,6 +19,7 @@ import {
 import { checkInvariants, type Observed, observe } from "./invariants.ts";
 import { noteDeath } from "./leader-death.ts";
 import type { SliceBounds } from "./log.ts";
+import type { LogArchive } from "./log-archive.ts";
 import { logRoleChange, warn } from "./logger.ts";
 import { isVoter, type Membership, type MembershipChange } from "./membership.ts";
 import { faultOf } from "./message-fault.ts";

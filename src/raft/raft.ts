@@ -2,10 +2,10 @@
 // topic: node, voting, state machine and leader. Figure 2 of the paper has three: persistent, volatile, and volatile on
 // leaders.
 import { assert, Prng } from "../base/index.ts";
-import type { LogArchive } from "./archive.ts";
 import { type InitialState, type Logger, type NodeOptions, type RaftConfig, raftConfig } from "./config.ts";
 import type { Entry, HardState, LogIndex, NodeId, Term } from "./entry.ts";
 import { RaftLog } from "./log.ts";
+import type { LogArchive } from "./log-archive.ts";
 import { isVoter } from "./membership.ts";
 import { MembershipHistory } from "./membership-history.ts";
 import type { Message } from "./messages.ts";
