@@ -9,7 +9,7 @@ const readPage = (name: string) => readFileSync(new URL(`../../docs/course/${nam
 
 test("every option that the course runner's page names exists", () => {
   const options = ["--help", ...courseCommand().options.map(({ long }) => long)];
-  const named = readPage("course-runner.md").match(/--[a-z][a-z-]*/g) ?? [];
+  const named: readonly string[] = readPage("course-runner.md").match(/--[a-z][a-z-]*/g) ?? [];
   assert.ok(named.includes("--replica"));
   assert.deepEqual(
     named.filter((option) => !options.includes(option)),
