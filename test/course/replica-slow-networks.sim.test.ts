@@ -56,6 +56,14 @@ test("course replicas keep serving if each process runs for only 10 ms between p
   }
 });
 
+test("jitter does not make the leader repeat its appends before a response can arrive", () => {
+  const config = generatedConfig("jitter", { ...workload, lifetime: 30, requests: 500, faults: { jitter_ms: 200 } });
+  for (const seed of chosenSeeds(2)) {
+    const { totalMessages } = runSafely(config, seed).statistics;
+    assert.ok(totalMessages < 3300, `${totalMessages} messages; ${replay(seed)}`);
+  }
+});
+
 test("messages that are held back do not slow down the retries of the course replica", () => {
   const config = generatedConfig("reordered", { ...workload, faults: { reorder: 0.3, reorder_ms: 500 } });
   for (const seed of chosenSeeds(2))

@@ -6,7 +6,8 @@
 //
 // A leader uses only the delays of its own appends, which the followers' responses reveal. The messages that it
 // receives are also delayed by its own pauses. Counting those would make a paused leader believe in a slow network,
-// while the followers see a fast one and elect a successor.
+// while the followers see a fast one and elect a successor. For the shortest round trip, however, the leader times both
+// directions: under jitter, twice the shortest delay is less than any real round trip, and it would retry too early.
 import type { CoursePeerMessage } from "./peer-messages.ts";
 
 /** The number of recent samples that the estimate is based on. */
@@ -23,9 +24,16 @@ const roundTripMsMax = 5_000;
 
 type Timed = Pick<CoursePeerMessage, "clock" | "raft">;
 
+interface Sample {
+  /** Twice the delay of a message. */
+  readonly doubledMs: number;
+  /** For a leader, the time from sending an append until its response arrived. Otherwise the same as `doubledMs`. */
+  readonly completeMs: number;
+}
+
 /** The recent round trips to other replicas. */
 export class RoundTrip {
-  readonly #samplesMs: number[] = [];
+  readonly #samples: Sample[] = [];
   #sampledAt = Number.NEGATIVE_INFINITY;
   #upperQuartileMs = 0;
 
@@ -36,7 +44,7 @@ export class RoundTrip {
 
   /** The shortest recent round trip. It ignores messages that were held back, and falls as soon as the delay does. */
   get shortestMs(): number {
-    return Math.min(this.#upperQuartileMs, ...this.#samplesMs);
+    return Math.min(this.#upperQuartileMs, ...this.#samples.map(({ completeMs }) => completeMs));
   }
 
   /**
@@ -44,25 +52,26 @@ export class RoundTrip {
    * late message can't make itself look punctual.
    */
   observe(message: Timed, now: number, { isLeader }: { readonly isLeader: boolean }): void {
-    const delayMs = isLeader ? delayOfAcknowledgedAppend(message) : delayOf(message, now);
-    if (delayMs === undefined || now - this.#sampledAt < burstMs) return;
+    const sample = isLeader ? sampleOfAcknowledgedAppend(message, now) : sampleOf(message, now);
+    if (sample === undefined || now - this.#sampledAt < burstMs) return;
     this.#sampledAt = now;
-    const sampleMs = Math.max(0, 2 * delayMs);
-    const sorted = this.#samplesMs.toSorted((a, b) => a - b);
+    const sorted = this.#samples.map(({ doubledMs }) => doubledMs).sort((a, b) => a - b);
     const upperQuartile = sorted[Math.floor(0.75 * (sorted.length - 1))];
-    this.#upperQuartileMs = Math.min(upperQuartile ?? sampleMs, roundTripMsMax);
-    this.#samplesMs.push(sampleMs);
-    if (this.#samplesMs.length > samplesMax) this.#samplesMs.shift();
+    this.#upperQuartileMs = Math.min(upperQuartile ?? sample.doubledMs, roundTripMsMax);
+    this.#samples.push(sample);
+    if (this.#samples.length > samplesMax) this.#samples.shift();
   }
 }
 
 /** Returns undefined for a message from an older release, which has no `clock`. */
-function delayOf({ clock }: Timed, now: number): number | undefined {
-  return clock === undefined ? undefined : now - clock;
+function sampleOf({ clock }: Timed, now: number): Sample | undefined {
+  if (clock === undefined) return undefined;
+  const doubledMs = 2 * Math.max(0, now - clock);
+  return { doubledMs, completeMs: doubledMs };
 }
 
-/** The time from sending an append until the follower handled it. Returns undefined for any other message. */
-function delayOfAcknowledgedAppend({ clock, raft }: Timed): number | undefined {
+/** Returns undefined unless the message acknowledges an append. */
+function sampleOfAcknowledgedAppend({ clock, raft }: Timed, now: number): Sample | undefined {
   if (clock === undefined || raft?.type !== "AppendEntriesResponse" || !raft.success) return undefined;
-  return clock - raft.sentAt;
+  return { doubledMs: 2 * Math.max(0, clock - raft.sentAt), completeMs: Math.max(0, now - raft.sentAt) };
 }
