@@ -1,7 +1,8 @@
 // A replica's output: its changes of role and term, or a full log on request (KEELSON_REPLICA_LOG), and state lines for
 // traces (KEELSON_TRACE).
 //
-// Lines are written at the end of the event loop iteration, so that no datagram waits for the log.
+// Lines for standard output are written at the end of the event loop iteration, so that no datagram waits for them. The
+// full log is written immediately, because it must show everything that a replica has sent, even if it is killed.
 import { mkdirSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { RaftNode } from "../../raft/index.ts";
@@ -17,7 +18,7 @@ export class DebugLog {
   /** Whether to print a line of JSON to standard output whenever the Raft state changes. */
   readonly #traces: boolean;
   /** The lines that have not been written yet, in order. */
-  #pending: { readonly descriptor: number; readonly line: string }[] = [];
+  #pending: string[] = [];
   #lastRoleLine = "";
   #lastStateLine = "";
 
@@ -38,7 +39,8 @@ export class DebugLog {
   /** Adds a line to the full log, if there is one. */
   write(event: string): void {
     if (this.#descriptor === undefined) return;
-    this.#add(this.#descriptor, `${(performance.now() / 1000).toFixed(3)} ${toAscii(event)}`);
+    if (this.#descriptor === standardOutput) this.#flush();
+    writeSync(this.#descriptor, `${(performance.now() / 1000).toFixed(3)} ${toAscii(event)}\n`);
   }
 
   /** Logs what has changed. Call it after every event. */
@@ -56,24 +58,24 @@ export class DebugLog {
       commitIndex,
       lastApplied,
     });
-    if (state !== this.#lastStateLine) this.#add(standardOutput, state);
+    if (state !== this.#lastStateLine) this.#print(state);
     this.#lastStateLine = state;
   }
 
   #writeChange(line: string): void {
-    if (this.#descriptor === undefined) this.#add(standardOutput, line);
+    if (this.#descriptor === undefined) this.#print(line);
     else this.write(line);
   }
 
-  #add(descriptor: number, line: string): void {
+  #print(line: string): void {
     if (this.#pending.length === 0) setImmediate(() => this.#flush());
-    this.#pending.push({ descriptor, line });
+    this.#pending.push(line);
   }
 
   #flush(): void {
     const pending = this.#pending;
     this.#pending = [];
-    for (const { descriptor, line } of pending) writeSync(descriptor, `${line}\n`);
+    for (const line of pending) writeSync(standardOutput, `${line}\n`);
   }
 }
 
