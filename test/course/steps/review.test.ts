@@ -200,6 +200,25 @@ test("if only the leader field of the replies is wrong, elect does not advise im
   assert.doesNotMatch(text, /Add a term/);
 });
 
+test("if every replica claims to lead, elect advises implementing elections", () => {
+  const withoutVotes: Replicas = () => ({
+    tickMs: 300,
+    makeReplica({ id }) {
+      const outbox: JsonObject[] = [];
+      const send = (message: JsonObject) => void outbox.push({ src: id, dst: "FFFF", leader: id, ...message });
+      return {
+        start: () => send({ type: "hello", leader: "FFFF" }),
+        tick: () => send({ type: "AppendEntries", term: 1, entries: [] }),
+        receive({ src, type }) {
+          if (type === "AppendEntries") send({ dst: String(src), type: "AppendEntriesReply", term: 1, success: true });
+        },
+        takeMessages: () => outbox.splice(0),
+      };
+    },
+  });
+  assert.match(failure(stepNamed("elect"), withoutVotes).text, /Add a term/);
+});
+
 test("the steps with idle replicas report the puts of their setup", () => {
   // Only the responses to clients show the followers' leader, so the setup must send puts.
   const hidesLeader = (message: JsonObject) =>

@@ -182,10 +182,16 @@ function receiptOfMissedPut(
   };
 }
 
+/** Longer than any usual heartbeat interval. */
+const RECENT_MS = 1000;
+
 /** Examines the last reply to an append, unless it is a rejection: a second leader would rightly name itself in that. */
 function selfNamingEvidence({ peers }: Recording): Evidence | undefined {
   const reply = peers.findLast(({ kind, isAnswer }) => kind === "append" && isAnswer);
   if (reply === undefined || reply.isYes === false || reply.fields.get("leader") !== reply.from) return undefined;
+  // Replicas that all claim to lead also name themselves, but they still need an election.
+  const appends = peers.filter((message) => isAppend(message) && message.at > reply.at - RECENT_MS);
+  if (new Set(appends.map(({ from }) => from)).size !== 1) return undefined;
   const { from, to, type, at } = reply;
   const text = `At ${seconds(at)}, ${from} replied to ${to} with \`${type}\`, but put its own ID in the "leader" field.`;
   return { text, fitting: [], refuted: [], isCertain: false };
