@@ -186,6 +186,18 @@ test("a compaction of the history during the transfer doesn't end the retention"
   requireCaughtUp(cluster, { snapshots: 1 });
 });
 
+test("a snapshot replaces the rest of the replay when the store has become much smaller than the backlog", () => {
+  const { cluster, leader, follower, write } = duringTransfer({ limits: { replayWindowBytes: 8 * VALUE_BYTES } });
+  write(100);
+  cluster.until(() => cluster.snapshotsInstalled === 1, { what: "the snapshot" });
+  follower.member.stall(["flush"], 3000);
+  cluster.propose(leader, { type: "delete-range", request: { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) } });
+  cluster.propose(leader, { type: "compact", revision: leader.replica.watchable.store.revision });
+  write(5);
+  requireCaughtUp(cluster, { snapshots: 2 });
+  assert.equal(cluster.countOf("catch-up overrun: store"), 0);
+});
+
 for (const change of ["transfer", "crash"]) {
   test(`a leader ${change} during the replay costs another snapshot, and ends the retention`, () => {
     const { cluster, leader, follower, write } = duringTransfer();

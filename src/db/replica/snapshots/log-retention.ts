@@ -12,6 +12,12 @@ import type { LogLimit, ReplicaObserver } from "../observer.ts";
 import type { ActiveFollower, ActiveFollowers } from "./active-followers.ts";
 import type { Compaction, WalArchive } from "./wal-archive.ts";
 
+/**
+ * After the store has shrunk, a snapshot replaces a backlog that is more than this many times as large. The margin
+ * ensures that the snapshot is worth its fixed costs.
+ */
+const SHRUNK_STORE_FACTOR = 2;
+
 interface Parts {
   readonly node: RaftNode;
   readonly wal: Wal;
@@ -28,7 +34,10 @@ export class LogRetention {
   /** The disk space that retained segments may use. See Replica.setDiskSpace. */
   diskBytesMax = Number.POSITIVE_INFINITY;
   private readonly parts: Parts;
-  /** The store's largest size during the catch-up: a compaction of the history doesn't shorten a running transfer. */
+  /**
+   * The limit on a backlog: the store's largest size during the catch-up. It follows a shrinking store only while no
+   * follower needs a snapshot, because a compaction of the history doesn't shorten a running transfer.
+   */
   private storeBytesMax = 0;
 
   constructor(parts: Parts) {
@@ -56,10 +65,15 @@ export class LogRetention {
     const active = followers.poll();
     if (!active.some(({ isCatchingUp }) => isCatchingUp)) this.storeBytesMax = 0;
     this.storeBytesMax = Math.max(this.storeBytesMax, storeBytes());
+    const shrunkBytesMax = SHRUNK_STORE_FACTOR * storeBytes();
+    const hasShrunk = shrunkBytesMax < this.storeBytesMax && !active.some(({ needsSnapshot }) => needsSnapshot);
+    if (hasShrunk) this.storeBytesMax = shrunkBytesMax;
     const retained = new Map<NodeId, LogIndex>();
     for (const follower of active) {
       if (!archive.continuesFrom(follower.resumeIndex)) continue;
       const limit = this.limitExceededAfter(follower.resumeIndex);
+      // The follower is not too slow if the limit has fallen below its backlog.
+      if (hasShrunk && limit?.kind === "store") continue;
       if (limit === undefined) retained.set(follower.id, follower.resumeIndex);
       else this.reportOverrun(follower, limit);
     }
