@@ -9,16 +9,9 @@ import type { Identity } from "./file-header.ts";
 import { isTemporaryLogFile } from "./file-names.ts";
 import type { SnapshotPlace } from "./items.ts";
 import type { LogPosition } from "./log-position.ts";
-import { readingNeededSegments } from "./needed-segments.ts";
+import { type NeededSegments, readingNeededSegments } from "./needed-segments.ts";
 import { Replay } from "./replay.ts";
-import {
-  type DecodedSegment,
-  numberOfSegment,
-  type SegmentEnd,
-  type SegmentSpan,
-  segmentName,
-  tornTail,
-} from "./segment.ts";
+import { numberOfSegment, type SegmentEnd, type SegmentSpan, segmentName, tornTail } from "./segment.ts";
 import { placeOfSnapshot, readSnapshot, snapshotName } from "./snapshot-file.ts";
 import { MARK_FILE, SyncedMark } from "./synced-mark.ts";
 
@@ -69,8 +62,8 @@ export function* recoveringLog(
   const consecutive = lastRun(numbers);
   const needed = yield* readingNeededSegments(disk, consecutive, { identity, syncedSequence: mark.sequence });
   // The numbers of the segments to replay. There is at least one, so `?? 0` below only satisfies the type checker.
-  const run = consecutive.slice(-needed.length);
-  const skipped = consecutive.slice(0, -needed.length).map(segmentName);
+  const run = needed.numbers;
+  const skipped = consecutive.slice(0, -run.length).map(segmentName);
   const replay = new Replay();
   const { segments, end, tornBytes, lastBytes } = yield* replayingSegments(needed, { mark, replay });
   const { snapshot, damagedSnapshots } = chooseSnapshot(disk, { identity, replay, firstSegment: run[0] ?? 0 });
@@ -129,15 +122,16 @@ function lastRun(numbers: readonly number[]): readonly number[] {
 
 /** Replays the segments in order, and checks that each continues the previous one. Yields after each segment. */
 function* replayingSegments(
-  decoded: readonly DecodedSegment[],
+  { numbers, decoded }: NeededSegments,
   { mark, replay }: { mark: SyncedMark; replay: Replay },
 ): Steps<{ segments: SegmentSpan[]; end: SegmentEnd; tornBytes: number; lastBytes: Uint8Array }> {
   const segments: SegmentSpan[] = [];
   let end: SegmentEnd | undefined;
   let tornBytes = 0;
   let lastBytes: Uint8Array = new Uint8Array(0);
-  for (const segment of decoded) {
-    const { file, number, header, records } = segment;
+  for (const number of numbers) {
+    const segment = decoded(number);
+    const { file, header, records } = segment;
     const { firstSequence, chain } = header;
     // The header repeats where the previous segment ended: the next sequence number, and the last checksum (`chain`).
     if (end !== undefined && (end.sequence !== firstSequence || end.chain !== chain)) {
@@ -152,7 +146,7 @@ function* replayingSegments(
     }
     end = segment.end;
     segments.push(segment.span);
-    if (segment === decoded.at(-1)) tornBytes = tornTail(segment, end, mark.sequence);
+    if (number === numbers.at(-1)) tornBytes = tornTail(segment, end, mark.sequence);
     lastBytes = segment.bytes;
     yield;
   }

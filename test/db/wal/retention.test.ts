@@ -70,6 +70,23 @@ test("a startup reads exactly the WAL segments that would exist without retentio
   assert.deepEqual(segmentsOf(disk), segmentsOf(usual));
 });
 
+test("a startup doesn't hold the WAL segments before a snapshot from the leader, but reads them again in order", () => {
+  const { disk, wal } = writtenLog();
+  const content = { membership: membershipOf(["a"]), state: new Uint8Array(1) };
+  const snapshot = { lastIncludedIndex: 2 * ENTRIES, lastIncludedTerm: 1, ...content };
+  perform(wal.append([{ snapshot, entries: [], hardState: undefined }]), (operation) => disk.run(operation));
+  const opened: string[] = [];
+  const read = (name: string) => {
+    if (name.endsWith(".wal")) opened.push(name);
+    return disk.read(name);
+  };
+  const { recovered } = Wal.open({ list: () => disk.list(), read }, OPTIONS);
+  const segments = segmentsOf(disk);
+  assert.ok(segments.length > 2);
+  assert.deepEqual(opened, [...segments.toReversed(), ...segments.slice(0, -1)]);
+  assert.equal(recovered.snapshot?.lastIncludedIndex, snapshot.lastIncludedIndex);
+});
+
 test("at startup, damage is harmless in a retained WAL segment, and fatal in any other", () => {
   const usual = segmentsOf(writtenLog().disk);
   const { disk } = writtenLog({ retainedIndex: 1 });
