@@ -194,6 +194,11 @@ export class Store {
     return this.engine.flushedCommits;
   }
 
+  /** See Engine.onNextFlush. */
+  onNextFlush(listener: () => void): void {
+    this.engine.onNextFlush?.(listener);
+  }
+
   /** The number of commits that the engine hasn't made durable yet. It may hold their rows in memory. */
   get unflushedCommits(): number {
     return this.engine.commits - this.engine.flushedCommits;

@@ -99,6 +99,11 @@ export class Maintenance {
     this.dueListener = listener;
   }
 
+  /** Calls the `onDue` listener when the store next flushes a commit, so that the host runs a turn. */
+  wakeAfterFlush(): void {
+    this.watchable.store.onNextFlush(this.dueListener);
+  }
+
   /**
    * Reports the free disk space. After the first report, scans need regular reports to continue. See DeletionBudget.
    */

@@ -412,6 +412,8 @@ export class Replica {
   takeEffects(now: number): Effects {
     this.now = now;
     const append = this.drive();
+    const awaitsFlush = this.snapshots.receiver.followUpProbe();
+    if (awaitsFlush) this.maintenance.wakeAfterFlush();
     const background = this.startBackground();
     const leaderChange = this.leaderChange();
     return this.context.outbox.take({

@@ -1,8 +1,9 @@
 // Followers that need more entries after their snapshot than the leader can keep in memory.
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mock, test } from "node:test";
 import { RESERVE_BYTES } from "../../../src/db/mvcc/index.ts";
 import type { ReplicaLimits } from "../../../src/db/replica/index.ts";
+import { WalArchive } from "../../../src/db/replica/snapshots/wal-archive.ts";
 import { Cluster, type Host } from "./cluster.ts";
 import { leaderOf, put, requireSameStores } from "./scenario.ts";
 
@@ -152,6 +153,19 @@ test("the leader sends no more than its replay window to a follower whose store 
   assert.ok(follower.replica.lastIndex <= appliedIndex + 2 * windowPuts);
   assert.equal(follower.replica.leader, leaderOf(cluster).member.id);
   write(50);
+  requireCaughtUp(cluster, { snapshots: 1 });
+});
+
+test("the replay continues without repeated probes", () => {
+  const { cluster, leader, follower, write } = duringTransfer({ limits: { replayWindowBytes: 8 * VALUE_BYTES } });
+  write(100);
+  cluster.until(() => cluster.snapshotsInstalled === 1, { what: "the snapshot" });
+  const tick = mock.method(WalArchive.prototype, "tick", () => undefined);
+  try {
+    cluster.until(() => follower.replica.appliedIndex === leader.replica.appliedIndex, { what: "the replay" });
+  } finally {
+    tick.mock.restore();
+  }
   requireCaughtUp(cluster, { snapshots: 1 });
 });
 

@@ -43,6 +43,17 @@ for (const newFormat of [SQLITE, LMDB])
       return { engine, flush: () => engine.flushed(), crash: undefined };
     });
 
+    test("onNextFlush calls its listener once, when the next commit is durable", async () => {
+      const engine = openEngine();
+      const flushedCommits: number[] = [];
+      engine.onNextFlush(() => flushedCommits.push(engine.flushedCommits));
+      for (const n of [1, 2]) {
+        engine.commit([put(n, "value")]);
+        await engine.flushed();
+      }
+      assert.deepEqual(flushedCommits, [1]);
+    });
+
     test("a range over large rows returns all of them, but copies only a few at a time", async () => {
       const engine = openEngine();
       const value = new Uint8Array(512 * 1024);

@@ -79,6 +79,7 @@ export class DiskEngine implements Engine {
   private pendingDefragmentation: Promise<void> | undefined;
   private failure: StorageError | undefined;
   private flushWaiters: (() => void)[] = [];
+  private flushListener: (() => void) | undefined;
   private readonly views: OpenViews;
   private closed = false;
 
@@ -158,6 +159,10 @@ export class DiskEngine implements Engine {
     while (this._flushedCommits < commits && !this.closed) await this.nextFlush();
   }
 
+  onNextFlush(listener: () => void): void {
+    this.flushListener = listener;
+  }
+
   sizes(): EngineSizes {
     return this.file.sizes();
   }
@@ -232,9 +237,10 @@ export class DiskEngine implements Engine {
     } else this.pending = this.pending.slice(group.length);
     this._flushedCommits += group.length;
     this.isWriting = false;
-    const waiting = this.flushWaiters;
+    const waiting = [...this.flushWaiters, this.flushListener];
     this.flushWaiters = [];
-    for (const resume of waiting) resume();
+    this.flushListener = undefined;
+    for (const resume of waiting) resume?.();
     this.writeNext();
   }
 

@@ -72,6 +72,11 @@ export interface Engine extends EngineReader {
   readonly commits: number;
   /** How many of those are durable. Never decreases; eventually reaches `commits` without further calls. */
   readonly flushedCommits: number;
+  /**
+   * Calls `listener` once, when `flushedCommits` next increases. It replaces a listener that is still waiting. If the
+   * method is absent, callers find out by polling.
+   */
+  onNextFlush?(listener: () => void): void;
   /** Set `isAbortable` if a client or a peer determines how long the view stays open. See ViewAbortedError. */
   view(options?: { readonly isAbortable?: boolean }): EngineView;
 }

@@ -6,12 +6,13 @@
 //
 // Idea: an entry from the archive counts as in flight until it is durable in the follower's store. To find that out,
 // the leader sends a probe: an empty chunk of a store at that entry's index. A follower that has applied this index
-// commits its own store, and responds "durable" when it is on disk (SnapshotReceiver.receive). Otherwise the probe has
-// no effect. Followers of earlier releases respond alike, so they are protected too.
+// commits its own store, and responds "durable" when it is on disk (SnapshotReceiver.followUpProbe). The probe is
+// repeated at every tick, because it may be lost, and because followers of earlier releases don't remember it: they
+// only report their state at the moment it arrives.
 //
 // Member 1 leads, and the window has space for 200 entries:
 //
-//   1 -> 3   entries 1 to 100, and a probe for index 100 at every tick
+//   1 -> 3   entries 1 to 100, and a probe for index 100
 //   1 -> 3   entries 101 to 200. The window is full, and member 3 gets only heartbeats
 //   3 -> 1   "durable"
 //   1 -> 3   entries 201 to 300, and a probe for index 200
@@ -42,6 +43,11 @@ export class ReplayWindow {
   /** An empty window is never full, so that an entry of any size can be sent. */
   get isFull(): boolean {
     return this.bytes > this.bytesMax;
+  }
+
+  /** Whether a probe is waiting for its confirmation. */
+  get isProbing(): boolean {
+    return this.probe !== undefined;
   }
 
   add(entries: readonly Entry[]): void {

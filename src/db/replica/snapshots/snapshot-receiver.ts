@@ -84,6 +84,8 @@ export class SnapshotReceiver {
   private readonly ownStore: () => OwnStore;
   private readonly commitOwnStore: () => void;
   private incoming: Incoming | undefined;
+  /** The leader's last probe, if the store in use has yet to become durable at its index. */
+  private pendingProbe: { readonly chunk: StoreChunk; isCommitRequested: boolean } | undefined;
   /**
    * Stores that Raft has accepted as snapshots but not yet installed, by name. There may be several: while one
    * reference is being persisted, the leader may already send a later store.
@@ -117,10 +119,13 @@ export class SnapshotReceiver {
   receive(chunk: StoreChunk): void {
     if (chunk.term !== this.node.term || chunk.from !== this.node.leader) return;
     const own = this.ownStore();
-    if (own.appliedIndex >= chunk.appliedIndex) {
+    const hasApplied = own.appliedIndex >= chunk.appliedIndex;
+    const isDurable = own.durableIndex >= chunk.appliedIndex;
+    const isPendingProbe = chunk.chunk.length === 0 && !isDurable;
+    this.pendingProbe = isPendingProbe ? { chunk, isCommitRequested: hasApplied } : undefined;
+    if (hasApplied) {
       // No transfer is needed: the store in use is recent enough, and only has to become durable.
       this.drop();
-      const isDurable = own.durableIndex >= chunk.appliedIndex;
       if (!isDurable) this.commitOwnStore();
       this.respond(chunk, { nextSequence: 0, state: isDurable ? "durable" : "receiving" });
       return;
@@ -143,6 +148,25 @@ export class SnapshotReceiver {
     }
     this.noteDurable(incoming);
     this.acknowledge(incoming);
+  }
+
+  /**
+   * Commits the store in use once it has applied the index of the last probe, and responds again once it is durable, so
+   * that the leader need not wait for its next tick. Returns whether that response is waiting for a flush.
+   */
+  followUpProbe(): boolean {
+    const probe = this.pendingProbe;
+    if (probe === undefined || probe.chunk.term !== this.node.term) return false;
+    const { appliedIndex, durableIndex } = this.ownStore();
+    if (appliedIndex < probe.chunk.appliedIndex) return false;
+    if (durableIndex >= probe.chunk.appliedIndex) {
+      this.pendingProbe = undefined;
+      this.respond(probe.chunk, { nextSequence: 0, state: "durable" });
+      return false;
+    }
+    if (!probe.isCommitRequested) this.commitOwnStore();
+    probe.isCommitRequested = true;
+    return true;
   }
 
   /**

@@ -119,17 +119,19 @@ export class WalArchive implements LogArchive {
   /** Returns the next read, if Raft is waiting for one. After a failed read, the followers receive a snapshot. */
   startRead(): Work | undefined {
     const { wal, observer } = this.parts;
-    const cursor = this.waitingCursor();
-    if (cursor === undefined) return undefined;
+    const waiting = this.waitingCursor();
+    if (waiting === undefined) return undefined;
+    const { follower, cursor } = waiting;
     observer.limitReached?.("log read back");
     return wal.read(cursor.reader, (result) => {
       if ("damage" in result) {
         observer.logUnreadable?.(result.damage);
         this.retain(new Map());
-      } else if ([...this.cursors.values()].includes(cursor)) {
+      } else if (this.cursors.get(follower) === cursor) {
         // Raft has not moved the follower to another position during the read.
         cursor.entries = result.entries;
         cursor.window.add(result.entries);
+        if (!cursor.window.isProbing) this.probe(follower, cursor.window);
         if (cursor.window.isFull) observer.limitReached?.("replay window");
       }
     });
@@ -149,10 +151,11 @@ export class WalArchive implements LogArchive {
     this.cursors.set(follower, { reader, entries: [], window });
   }
 
-  private waitingCursor(): Cursor | undefined {
-    for (const cursor of this.cursors.values()) {
+  private waitingCursor(): { readonly follower: NodeId; readonly cursor: Cursor } | undefined {
+    for (const [follower, cursor] of this.cursors) {
       const { reader, entries, window } = cursor;
-      if (entries.length === 0 && !window.isFull && this.continuesFrom(reader.nextIndex - 1)) return cursor;
+      if (entries.length === 0 && !window.isFull && this.continuesFrom(reader.nextIndex - 1))
+        return { follower, cursor };
     }
     return undefined;
   }
