@@ -238,6 +238,7 @@ export class Replica {
     this.writes.leaderMembership.versions.set(nodeIdOf(peer), version);
     // Any new connection may come from a restarted process. Raft ignores this call if the peer is a voter.
     this.node.learnerRestarted(nodeIdOf(peer), now);
+    this.snapshots.sender.peerConnected(nodeIdOf(peer));
   }
 
   /**

@@ -146,6 +146,25 @@ test("an aborted snapshot transfer is retried with exponential backoff, until th
   assert.equal(ticksUntilRetry(), 10);
 });
 
+test("a newer snapshot replaces a complete transfer only if the follower may have restarted since", () => {
+  let transfers = 0;
+  const openStore = () => {
+    transfers++;
+    return { appliedIndex: 9, chunks: threeChunks() };
+  };
+  const parts = { node: LEADER, outbox: new ReplicaOutbox(), openStore, isArchived: () => true };
+  const sender = new SnapshotSender("a", parts, { chunksInFlightMax: 3 });
+  const newer = { ...NEEDS_SNAPSHOT, lastIncludedIndex: 20 };
+  sender.pass(NEEDS_SNAPSHOT);
+  sender.peerConnected("b");
+  sender.receive({ ...RECEIVING, stream: 1, nextSequence: 3, state: "durable" });
+  sender.pass(newer);
+  assert.equal(transfers, 1);
+  sender.peerConnected("b");
+  sender.pass(newer);
+  assert.equal(transfers, 2);
+});
+
 test("no snapshot transfer starts while the follower is silent", () => {
   const follower = { id: "b", index: 9, needsSnapshot: true, silentTimeouts: 1.5 };
   const node = { ...LEADER, followerPositions: [follower] as RaftNode["followerPositions"] } as RaftNode;

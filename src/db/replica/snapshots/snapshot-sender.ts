@@ -65,6 +65,8 @@ interface Stream extends StoreStream {
   /** The next chunk to send. It is read in advance to find out whether the previous chunk is the last. */
   next: Uint8Array | undefined;
   isDurable: boolean;
+  /** Whether the follower has reconnected since it reported "durable". A restart discards an uninstalled store. */
+  mayBeDiscarded: boolean;
   /** Raft's InstallSnapshot message, which is held back until the follower has the store. */
   held: InstallSnapshot | undefined;
   /** The number of ticks since the last response, ignoring responses that were out of sync. */
@@ -166,6 +168,12 @@ export class SnapshotSender {
     this.close(follower);
   }
 
+  /** Reports a new connection from a follower, which may have restarted. */
+  peerConnected(follower: NodeId): void {
+    const stream = this.streams.get(follower);
+    if (stream?.isDurable) stream.mayBeDiscarded = true;
+  }
+
   /** Returns the index after which the follower will need the log, or undefined if no store is being sent to it. */
   resumeIndexOf(follower: NodeId): LogIndex | undefined {
     return this.streams.get(follower)?.position.lastIncludedIndex;
@@ -223,13 +231,14 @@ export class SnapshotSender {
 
   /**
    * Returns the follower's stream, or starts one. Raft switches to its newest snapshot whenever the follower is briefly
-   * silent. An older store is still good enough if the entries after it can be sent.
+   * silent. An older store is still good enough if the follower still has it, and the entries after it can be sent.
    */
   private streamFor({ to, lastIncludedIndex }: InstallSnapshot): Stream {
     const existing = this.streams.get(to);
     if (existing?.term === this.node.term) {
       const coversSnapshot = existing.appliedIndex >= lastIncludedIndex;
-      if (coversSnapshot || this.hasEntriesAfter(existing.position.lastIncludedIndex)) return existing;
+      const isGoodEnough = !existing.mayBeDiscarded && this.hasEntriesAfter(existing.position.lastIncludedIndex);
+      if (coversSnapshot || isGoodEnough) return existing;
     }
     this.close(to);
     const { appliedIndex, chunks } = this.openStore();
@@ -246,6 +255,7 @@ export class SnapshotSender {
       staleResponses: 0,
       next: undefined,
       isDurable: false,
+      mayBeDiscarded: false,
       held: undefined,
       silentTicks: 0,
       queuedTicks: 0,
