@@ -9,8 +9,8 @@
 //
 // Later writes wait behind the release. Otherwise, `tryLock` would find the lock still held, and a revocation would
 // delete a key that was put after it. Reads, renewals and calls that skip the queue never wait. Each call waits only
-// for calls that were started before it, which rules out deadlocks. A call that keeps conflicting on a counter
-// counts as started at its first commit (see recipes/conflict.ts).
+// for calls that were started before it, which rules out deadlocks. A transaction that retries on one of the
+// client's busy counters counts as started at its first commit (see recipes/transaction.ts).
 import { onAbort } from "../abort.ts";
 import { IndeterminateError } from "../errors.ts";
 import { performance } from "../real-time.ts";

@@ -6,14 +6,9 @@
 // Backing off doesn't help against increments, which never conflict and so never pause. Instead, members briefly hold
 // back a counter's increments after repeated conflicts (db/member/increment-holds.ts). A long pause would miss that
 // opportunity, so a call that has read a counter makes one quick retry before each long pause.
-//
-// Such a retry must not wait behind a release either (see release-order.ts). The release may be waiting for the
-// increments that the member holds back until the commit arrives. So the retry keeps the position of the call's first
-// commit among the client's releases. All other commits are ordinary writes, and follow every earlier release.
 import { addToCounter } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { warnOnce } from "../arguments.ts";
-import type { ReleaseGate } from "../connection/release-order.ts";
 import type { KeyValue } from "../kv/key-value.ts";
 import { performance } from "../real-time.ts";
 import { within } from "../within.ts";
@@ -22,8 +17,6 @@ import type { KvClient } from "./recipe-client.ts";
 const PAUSE_MS_MAX = 2000;
 /** The maximum pause before a quick retry. It is well below the time for which a member holds back increments. */
 const QUICK_PAUSE_MS_MAX = 100;
-/** A member holds back increments only after this many conflicts. */
-const CONFLICTS_BEFORE_HOLD = 2;
 /** A call emits a warning when it has lasted this long and has had this many conflicts. */
 const WARN_AFTER = { ms: 10_000, conflicts: 5 };
 
@@ -44,22 +37,11 @@ export class ConflictBackoff {
   #exponent = 1;
   #wasLastRetryQuick = false;
   #hasWarned = false;
-  #firstGate: ReleaseGate | undefined;
-  /** Whether the last attempt that conflicted had read a counter. */
-  #hasReadCounter = false;
 
   constructor(client: KvClient, method: string, signal: AbortSignal | undefined) {
     this.#client = client;
     this.#method = method;
     this.#signal = signal;
-  }
-
-  /** Returns the gate at which a commit that starts now must wait. */
-  gateForCommit(): ReleaseGate {
-    const { releaseGate } = this.#client.connection;
-    this.#firstGate ??= releaseGate;
-    const mayHaveCausedHold = this.#hasReadCounter && this.#conflicts >= CONFLICTS_BEFORE_HOLD;
-    return mayHaveCausedHold ? this.#firstGate : releaseGate;
   }
 
   /**
@@ -71,7 +53,6 @@ export class ConflictBackoff {
     const signal = this.#signal;
     const nowMs = performance.now();
     const counter = reads.find(isCounter);
-    this.#hasReadCounter = counter !== undefined;
     this.#conflicts++;
     const isProlonged = this.#conflicts >= WARN_AFTER.conflicts && nowMs - this.#callBeganMs >= WARN_AFTER.ms;
     // The warning suggests passing a signal or draining the counter, so skip it if neither would help.

@@ -86,6 +86,12 @@ export class KeyQueues {
     return this.#queues.has(name);
   }
 
+  /** Whether increments of the key `name` are in progress, and further calls are waiting for them. */
+  hasIncrementBacklog(name: string): boolean {
+    const queue = this.#queues.get(name);
+    return queue?.first !== undefined && queue.isShared;
+  }
+
   /**
    * Waits for a turn in the queue of the key `name`, and then runs `action`. The turn is exclusive unless `canShare`
    * returns true when it begins. If the signal is aborted or the client is closed first, `action` runs immediately

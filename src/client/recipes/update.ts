@@ -65,9 +65,8 @@ export async function updateInTurn(
     if (newLease === undefined) txn.do(op.put(key, value, { lease: kv?.lease }));
     else txn.do(expiringPut(key, value, newLease), op.get(key, { keysOnly: true }));
     const leases = newLease === undefined ? [] : [newLease];
-    const options = { leases, signal, releaseGate: backoff.gateForCommit() };
     // Unlike the read, the write ignores the remaining time, because the read's response has restarted the timeout.
-    const { succeeded, header, responses } = await turn.ask(() => commitExpiring(connection, txn, options));
+    const { succeeded, header, responses } = await turn.ask(() => commitExpiring(connection, txn, { leases, signal }));
     if (succeeded) {
       const lease = newLease === undefined ? (kv?.lease ?? 0n) : leaseAfterExpiringPut(responses, newLease.id);
       return stateAfterPut({ key, value, before: kv, revision: header.revision, lease });

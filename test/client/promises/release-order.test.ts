@@ -388,17 +388,29 @@ testOnStage("a transaction or an update that begins after a waiting release foll
     assert.equal((await client.get("name/", { prefix: true, revision })).count, 0);
 });
 
-testOnStage("the retry of an update follows a release, and the writes behind it", async (stage) => {
-  const { other: client } = stage;
-  const rival = stage.program().client;
-  const lock = await client.lock("name");
-  const calls: Promise<unknown>[] = [];
-  let attempts = 0;
-  const pointer = await client.update("pointer", async () => {
-    if (++attempts <= 3) await rival.put("pointer", "old");
-    else calls.push(increments(client, 1000), lock.release(), client.put("target", ""));
-    return "target";
+const POINTER_WRITES: Record<string, (client: Client, change: () => Promise<string>) => Promise<unknown>> = {
+  update: (client, change) => client.update("pointer", change),
+  transaction: (client, change) =>
+    client.transaction(async (tx) => {
+      await tx.get("pointer");
+      tx.put("pointer", await change());
+    }),
+};
+
+for (const [method, write] of Object.entries(POINTER_WRITES)) {
+  testOnStage(`a retried ${method} of an integer follows a release, and the writes behind it`, async (stage) => {
+    const { other: client } = stage;
+    const rival = stage.program().client;
+    const lock = await client.lock("name");
+    const calls: Promise<unknown>[] = [];
+    let attempts = 0;
+    await write(client, async () => {
+      if (++attempts <= 3) await rival.put("pointer", "1");
+      else calls.push(increments(client, 1000), lock.release(), client.put("target", ""));
+      return "2";
+    });
+    await Promise.all(calls);
+    const { modRevision: revision } = (await client.getKey("pointer")) ?? assert.fail();
+    assert.ok(await client.getKey("target", { revision }));
   });
-  await Promise.all(calls);
-  assert.ok(await client.getKey("target", { revision: pointer?.modRevision ?? assert.fail() }));
-});
+}
