@@ -87,11 +87,15 @@ test("in the console format, a client's names can forge neither a line nor a fie
   await using admin = new Client({ endpoints: [member.clientUrl] });
   await using ann = new Client({ endpoints: [member.clientUrl], credentials: { user, password: PASSWORD } });
   for (const name of ["root", user]) await admin.auth.addUser(name, PASSWORD);
+  for (const url of ["ann:hunter2@127.0.0.1:1", `ftp://ann:hunter2@127.0.0.1:1/${"long".repeat(300)}`])
+    await postToGateway(member, "cluster/member/add", { peerURLs: [url] });
   await admin.auth.grantRole("root", "root");
   await admin.auth.enable();
   await assert.rejects(ann.auth.removeUser(user));
   await postToGateway(member, "auth/authenticate", { name: user, password: "wrong" });
   await member.stop();
+  assert.match(member.log, /Cluster\/MemberAdd/);
+  assert.doesNotMatch(member.log, /hunter2/);
   const quoted = JSON.stringify(user);
   for (const text of [
     `administrative call denied action=Auth/UserDelete target={"name":${quoted}} user=${quoted} outcome=permission-denied`,

@@ -117,11 +117,9 @@ function changesAlarm(request: object | undefined): boolean {
  * rest of the log. Returns undefined if the request has no arguments.
  */
 function targetOf(request: object): object | undefined {
-  const target: Record<string, unknown> = { ...summarizeRequest(request, { isComplete: false }) };
+  const target: Record<string, unknown> = { ...summarizeRequest(withoutCredentials(request), { isComplete: false }) };
   for (const [name, value] of Object.entries(request))
     if (MEMBER_ID_FIELDS.includes(name) && typeof value === "bigint") target[name] = value.toString(16);
-  const { peerURLs } = target;
-  if (Array.isArray(peerURLs)) target["peerURLs"] = peerURLs.map(withoutCredentials);
   if (isMessage(request, AlarmRequestSchema)) {
     target["action"] = enumName(AlarmRequest_AlarmAction, request.action);
     target["alarm"] = enumName(AlarmType, request.alarm);
@@ -133,9 +131,10 @@ function targetOf(request: object): object | undefined {
   return Object.keys(target).length === 0 ? undefined : target;
 }
 
-/** Removes the `user:password@` part of a URL. */
-function withoutCredentials(url: unknown): unknown {
-  return typeof url === "string" ? url.replace(/\/\/.*@/s, "//") : url;
+/** Removes the `user:password@` part of the request's peer URLs, even if they are invalid. */
+function withoutCredentials(request: object): object {
+  if (!("peerURLs" in request) || !Array.isArray(request.peerURLs)) return request;
+  return { ...request, peerURLs: request.peerURLs.map((url) => String(url).replace(/^([a-z]+:\/\/)?.*@/is, "$1")) };
 }
 
 /** Returns the number itself if the enum has no such value. */
