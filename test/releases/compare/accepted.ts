@@ -10,8 +10,32 @@ export interface AcceptedDifference {
   readonly reason: string;
 }
 
+const ABORTS_AROUND_RELEASES: readonly AcceptedDifference[] = [
+  {
+    comparedWith: ["0.5.0", "0.6.0"],
+    cells: "client/*/*/{release,resign,revoke,revoke-id}-after-puts-aborted",
+    regressions: ["error (IndeterminateError cancelled)"],
+    reason: "A release that is aborted while it waits for earlier writes continues, so its outcome is unknown.",
+  },
+  {
+    comparedWith: ["0.5.0", "0.6.0"],
+    cells: "client/*/mixed-*/{put,put-with-ttl,delete,txn,increment,add-role,grant-lease,lease}-aborted",
+    regressions: ["error (RpcError cancelled)"],
+    reason: "A write that is aborted while it waits behind a release was never sent, so it is not indeterminate.",
+  },
+];
+
 /** The key is the version of the build under test. */
 export const ACCEPTED: Readonly<Record<string, readonly AcceptedDifference[]>> = {
+  "0.7.0": [
+    ...ABORTS_AROUND_RELEASES,
+    {
+      comparedWith: ["0.6.0"],
+      cells: "client/healthy/mixed-burst/!(load)",
+      regressions: ["slower"],
+      reason: "Since 0.6.1, a write follows the earlier releases of its client, which wait for the burst's increments.",
+    },
+  ],
   "0.6.1": [
     {
       comparedWith: ["0.5.0"],
@@ -45,12 +69,7 @@ export const ACCEPTED: Readonly<Record<string, readonly AcceptedDifference[]>> =
       reason:
         "0.5.0 abandons an aborted release, but 0.6.0 retries it at another member. The hung member can apply earlier writes after that: their order is promised only on a healthy connection.",
     },
-    {
-      comparedWith: ["0.5.0", "0.6.0"],
-      cells: "client/*/*/{release,resign,revoke,revoke-id}-after-puts-aborted",
-      regressions: ["error (IndeterminateError cancelled)"],
-      reason: "A release that is aborted while it waits for earlier writes continues, so its outcome is unknown.",
-    },
+    ...ABORTS_AROUND_RELEASES,
     {
       comparedWith: ["0.5.0"],
       cells: "members/production/unreachable-peers/go-client",

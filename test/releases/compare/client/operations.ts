@@ -135,6 +135,7 @@ const CALLS: Readonly<Record<string, Operation>> = {
 export const EXCLUSIVE_OPERATIONS: Readonly<Record<string, Operation>> = {
   "lock-after-many-puts": releases(MANY, ({ client, key }, work) => client.lock(key, work)),
   "delete-after-many-reads": deletesAfterReads(MANY),
+  "queued-increments": addsUp(250, (client, key) => client.increment(key)),
   "large-value": writes(LARGE_VALUE, ({ client, key }) => client.put(key, LARGE_VALUE)),
   "list-many-pages": async ({ client, other, key, start, op }) => {
     for (let batch = 0; batch < 11; batch++)
@@ -185,7 +186,6 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     });
   }),
   "queued-updates": addsUp(30, (client, key) => client.update(key, (kv) => `${Number(kv?.text) + 1}`)),
-  "queued-increments": addsUp(250, (client, key) => client.increment(key)),
   "slow-update": returns(["2", 3], ({ client, key, sleep }) =>
     Promise.all([
       client.update(key, () => sleep(LONG_MS).then(() => "2")).then((kv) => kv?.text),
