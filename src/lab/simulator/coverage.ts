@@ -128,7 +128,7 @@ const databaseSituations = [
   "catch-up overrun: disk",
   "retained segment damaged",
   "retained log unreadable",
-  "obsolete segments skipped at a start",
+  "obsolete segments skipped",
   "member added as a learner",
   "learner promoted",
   "member added as a voter",

@@ -106,7 +106,7 @@ const LABELS: Readonly<Record<string, string>> = {
   "damaged log refused": "WAL corruption detected at startup",
   "store behind its log at a start": "store behind the WAL at startup",
   "store taken over from the leader": "store replaced by a leader's snapshot",
-  "obsolete segments skipped at a start": "obsolete WAL segments skipped at startup",
+  "obsolete segments skipped": "obsolete WAL segments skipped at startup",
   "program upgraded": "member upgraded",
   "command carried out in several turns": "command applied over several event loop iterations",
   "lease ended in time": "lease expired after its TTL",

@@ -239,7 +239,7 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     if (opened === undefined) return undefined;
     const { wal, recovered, repairs } = opened;
     this.#disk.run(repairs);
-    if (opened.skippedSegments > 0) this.world.coverage.increment("obsolete segments skipped at a start");
+    if (opened.skippedSegments > 0) this.world.coverage.increment("obsolete segments skipped");
     this.recordRecovered(recovered);
     const incarnation = prng.uint32();
     const { raft } = this.world.settings;
