@@ -56,6 +56,12 @@ test("the simulator detects a leader that resends entries that are still buffere
   const find = "  progress.ticksSinceOvertaking = 0;\n";
   const replace = `${find}  progress.nextIndex = progress.matchIndex + 1;\n`;
   const patches = [{ file: "src/raft/stream-transport.ts", find, replace }];
-  const { found } = await runSeeds({ system: "members", patches }, NARROW_SEEDS);
-  assert.equal(found?.rule, "R21 entries are sent once");
+  // The bug can also stall a cluster, which breaks a liveness rule first. The search then continues with the next seed.
+  const rule = "R21 entries are sent once";
+  for (let seeds = NARROW_SEEDS; seeds.length > 0; ) {
+    const result = await runSeeds({ system: "members", patches }, seeds);
+    if (result.found?.rule === rule) return;
+    seeds = seeds.slice(result.seeds);
+  }
+  assert.fail(`no seed breaks the rule "${rule}"`);
 });
