@@ -10,19 +10,22 @@ import { measureClient, measureImport, type Target, targetOf } from "./client-ro
 import { DelayedLinks } from "./delayed-links.ts";
 import { measureFailover } from "./failover-row.ts";
 import { Floor } from "./floor.ts";
+import { LIGHT_PUTS_PER_SECOND, measureLightUse } from "./light-row.ts";
 import { measureIdle, measureLoad } from "./load-row.ts";
 import { fillKeys, LOOP_ROWS, loopRow, measureRow } from "./loop-rows.ts";
 import { natsVersion, skipWithoutNats, startNats } from "./nats.ts";
 import type { Figure } from "./report.ts";
 import { measureInTurns, type Pair, type Reading, type Row } from "./row.ts";
 import { measureCommand, measureStart } from "./start-rows.ts";
-import type { Measured } from "./throughput.ts";
+import { type Measured, percentiles } from "./throughput.ts";
 import { measureFanOut, measureWatchLatency, type WatchMeasured } from "./watch-rows.ts";
 
 const WARM_UP_SECONDS_MAX = 2;
 const ROUND_TRIPS_MS = [1, 20];
 /** A bulk load of more keys than this runs for only one round. */
 const REPEATED_KEYS_MAX = 100_000;
+/** A round of light use is this many times as long as other rounds, because it makes so few calls. */
+const LIGHT_USE_ROUND_FACTOR = 5;
 const MEBIBYTE = 2 ** 20;
 /** The rows of --brief: the basic workloads, and every workload in which etcd has been ahead with TLS. */
 const BRIEF_ROWS = [
@@ -224,6 +227,13 @@ function newClusterRows({ keys, secure, seconds }: Settings): Row<Server>[] {
       async measure(server) {
         await using cluster = await Cluster.start({ ...server, secure, size: 3 });
         return rateAndLatency(await measureRow(cluster, loopRow("put, 1 client"), seconds));
+      },
+    },
+    {
+      name: `put, ${LIGHT_PUTS_PER_SECOND} per second, just after startup`,
+      async measure(server) {
+        const { p50 } = percentiles(await measureLightUse({ ...server, secure }, LIGHT_USE_ROUND_FACTOR * seconds));
+        return [["median latency", p50, "ms"]];
       },
     },
     {

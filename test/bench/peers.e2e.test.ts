@@ -8,6 +8,7 @@ import { applicationRows } from "../../bench/peer/application-rows.ts";
 import { measureClient } from "../../bench/peer/client-rows.ts";
 import { DelayedLinks } from "../../bench/peer/delayed-links.ts";
 import { Floor, RECORD } from "../../bench/peer/floor.ts";
+import { measureLightUse } from "../../bench/peer/light-row.ts";
 import { loopRow, measureRow } from "../../bench/peer/loop-rows.ts";
 import { skipWithoutNats, startNats } from "../../bench/peer/nats.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
@@ -53,4 +54,8 @@ test("the application benchmark workloads run at 1% of their normal size", async
     const [[, perSecond = 0] = []] = await measure(cluster);
     assert.ok(perSecond > 0, name);
   }
+});
+
+test("the light-use benchmark times ten successful puts for each second", async () => {
+  assert.equal((await measureLightUse({ product: "keelson" }, 0.5)).length, 5);
 });
