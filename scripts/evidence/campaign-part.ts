@@ -2,12 +2,15 @@
 import path from "node:path";
 import type { CampaignReport } from "../../src/lab/campaign/report.ts";
 import { unwantedSituations } from "../../src/lab/simulator/index.ts";
+import { RELEASES } from "../../test/releases/releases.ts";
 import type { Run } from "./blocks.ts";
 import { type Part, runCommand } from "./part.ts";
 
 /** The report of a shard has about 10 kB, whatever the number of its seeds. */
 const SEEDS_PER_SHARD = 10_000;
 const SEEDS_OF_TRIAL = 6;
+/** Each release has its own ten million seeds. They are above one billion, where `npm run seeds` does not begin. */
+const FIRST_SEED = 1_000_000_001 + RELEASES.length * 10_000_000;
 
 export interface Campaign extends Run, Pick<CampaignReport, "totals" | "figures" | "wallMs"> {
   /** Coverage counters that no seed reached, and inconclusive runs. */
@@ -24,10 +27,10 @@ export function campaignPart(
     takesSeeds: true,
     canPause: true,
     hasFailed: ({ totals }) => totals.failing > 0,
-    async measure({ scale, timeUp, unfinished, jobs, seeds: lastSeed = scale(seeds, SEEDS_OF_TRIAL) }) {
-      const flags = `${job} --seeds 1..${lastSeed}`;
+    async measure({ scale, timeUp, unfinished, jobs, seeds: runs = scale(seeds, SEEDS_OF_TRIAL) }) {
+      const flags = `${job} --seeds ${FIRST_SEED}..${FIRST_SEED + runs - 1}`;
       const workers = jobs === undefined ? "" : ` --jobs ${jobs}`;
-      const count = scale(Math.ceil(lastSeed / SEEDS_PER_SHARD), 2);
+      const count = scale(Math.ceil(runs / SEEDS_PER_SHARD), 2);
       for (let index = 1; index <= count; index++) {
         const file = path.join(unfinished, `${index}.json`);
         const command = `bin/keelson simulate ${flags} --shard ${index}/${count} --resume${workers}`;
