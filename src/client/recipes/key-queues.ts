@@ -18,7 +18,8 @@
 // A call keeps its turn while it waits behind a release, and that release may be waiting for earlier increments (see
 // release-order.ts). Such a call must not count against those increments, or they would be sent one per round trip
 // while every later write waits. So the limit across keys ignores exclusive turns, and applies separately to the
-// increments before and after each waiting release. Only one such group can be sent at a time.
+// increments before and after each waiting release. Only one such group can be sent at a time, so a second limit
+// bounds the requests of all the groups that wait.
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
 import { TIMEOUT_FRACTION_MIN } from "../connection/call-limiter.ts";
@@ -34,6 +35,8 @@ import { within } from "../within.ts";
 const KEY_TURNS_MAX = 100;
 /** While this many shared turns with the same release gate are in progress, each key gets one turn at a time. */
 const GATE_TURNS_MAX = 1000;
+/** While this many shared turns are in progress in total, each key behind a waiting release gets one turn at a time. */
+const CLIENT_TURNS_MAX = 2 * GATE_TURNS_MAX;
 const NEVER_SHARES = (): boolean => false;
 const QUEUE_TIMEOUT_ADVICE =
   "the call timed out in the client's queue for its key, which received no response; it was not applied and can be retried";
@@ -76,6 +79,7 @@ export class KeyQueues {
   readonly #queues = new Map<string, Queue>();
   /** The number of shared turns in progress in all queues, by their calls' gate. */
   readonly #sharedTurns = new WeakMap<ReleaseGate, number>();
+  #sharedTurnsTotal = 0;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -142,13 +146,14 @@ export class KeyQueues {
     if (queue.turns > 0) {
       if (!isShared || !queue.isShared) return false;
       if (queue.turns >= KEY_TURNS_MAX || this.#sharedTurnsAt(gate) >= GATE_TURNS_MAX) return false;
+      if (gate.waiting > 0 && this.#sharedTurnsTotal >= CLIENT_TURNS_MAX) return false;
       // During an outage, one call at a time probes the cluster. The others stay unsent, so that their outcome is
       // known.
       if (queue.responseWait.outage !== undefined) return false;
     }
     queue.isShared = isShared;
     queue.turns++;
-    if (isShared) this.#sharedTurns.set(gate, this.#sharedTurnsAt(gate) + 1);
+    if (isShared) this.#countSharedTurn(gate, 1);
     return true;
   }
 
@@ -156,9 +161,14 @@ export class KeyQueues {
     return this.#sharedTurns.get(gate) ?? 0;
   }
 
+  #countSharedTurn(gate: ReleaseGate, change: 1 | -1): void {
+    this.#sharedTurns.set(gate, this.#sharedTurnsAt(gate) + change);
+    this.#sharedTurnsTotal += change;
+  }
+
   #endTurn(name: string, queue: Queue, { gate }: QueuedCall): void {
     queue.turns--;
-    if (queue.isShared) this.#sharedTurns.set(gate, this.#sharedTurnsAt(gate) - 1);
+    if (queue.isShared) this.#countSharedTurn(gate, -1);
     while (queue.first !== undefined) {
       const { start, call } = queue.first;
       if (!this.#tryBeginTurn(queue, call)) return;

@@ -312,22 +312,26 @@ testOnStage("earlier updates that commit behind a release do not slow the increm
   assertTime(await stage.timeOf(Promise.all([updates, increments(client, 800), lock.release()])), 0, 1000);
 });
 
-testOnStage("a waiting release does not let the increments of many keys flood the call queue", async (stage) => {
-  const program = stage.program();
-  const { client } = program;
-  await client.increment("n");
-  const lock = await client.lock("name");
-  const backlog = () => times(4000, (index) => client.increment(`counts/${index % 40}`));
-  const { connection } = client;
-  const request = connection.request.bind(connection);
-  let [requests, requestsMax] = [0, 0];
-  connection.request = (...args) => {
-    requestsMax = Math.max(requestsMax, ++requests);
-    return request(...args).finally(() => requests--);
-  };
-  await Promise.all([backlog(), lock.release(), backlog()]);
-  assert.ok(requestsMax < 2100, `${requestsMax} requests existed at once`);
-});
+for (const { releases, limit } of [
+  { releases: 1, limit: 2100 },
+  { releases: 6, limit: 3200 },
+]) {
+  testOnStage(`${releases} waiting releases do not let the increments of many keys become requests`, async (stage) => {
+    const { client } = stage.program();
+    await client.increment("n");
+    const locks = await Promise.all(Array.from({ length: releases }, (_, index) => client.lock(`name-${index}`)));
+    const backlog = (group: string) => times(2000, (index) => client.increment(`${group}/${index % 20}`));
+    const { connection } = client;
+    const request = connection.request.bind(connection);
+    let [requests, requestsMax] = [0, 0];
+    connection.request = (...args) => {
+      requestsMax = Math.max(requestsMax, ++requests);
+      return request(...args).finally(() => requests--);
+    };
+    await Promise.all([backlog("first"), ...locks.flatMap((lock, index) => [lock.release(), backlog(`${index}`)])]);
+    assert.ok(requestsMax < limit, `${requestsMax} requests existed at once`);
+  });
+}
 
 const SLOW_DRAINS: Record<
   string,
