@@ -13,6 +13,7 @@ import { RpcError } from "../../protocol/etcd/index.ts";
 import { LinkedAbort, UNNEEDED } from "../abort.ts";
 import { checkOptions, checkValue, is, isObject, signalOf } from "../arguments.ts";
 import type { Cancellable } from "../connection/connection.ts";
+import { errorNameOf } from "../error-names.ts";
 import { CompactedError, closedError, isOutage } from "../errors.ts";
 import { type Header, type KeyValue, toBytes, toText } from "../kv/key-value.ts";
 import { performance, setImmediate } from "../real-time.ts";
@@ -252,7 +253,7 @@ export class LiveMap<T> implements Live<T> {
   async #load(): Promise<void> {
     const { signal } = this.#end;
     const number = ++this.#loadsStarted;
-    const { kvs, revision, clusterId } = await readPrefix(this.#client, this.#prefix, signal);
+    const { kvs, revision, clusterId } = await this.#read(signal);
     const old = this.#content;
     const content = new Content<T>();
     const changed: string[] = [];
@@ -277,6 +278,16 @@ export class LiveMap<T> implements Live<T> {
     const watchOptions = { prefix: true, startRevision: revision + 1, progressNotify: true, signal };
     this.#watcher = this.#client.watch(this.#prefix, watchOptions);
     this.#publish(revision, changed);
+  }
+
+  /** Reads all keys. If `syncLive` has closed a working watch, an overloaded member counts as an outage, to be retried. */
+  async #read(signal: AbortSignal): ReturnType<typeof readPrefix> {
+    try {
+      return await readPrefix(this.#client, this.#prefix, signal);
+    } catch (error) {
+      if (!this.#isReloading || errorNameOf(error) !== "too-many-requests") throw error;
+      throw new RpcError("unavailable", "the member is overloaded");
+    }
   }
 
   /**

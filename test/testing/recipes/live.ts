@@ -1,7 +1,7 @@
 // Tests `client.live` in virtual time, with a concurrent writer that also compacts.
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import { type Client, compare, type Live, op, syncLive } from "../../../src/client/index.ts";
+import { type Client, compare, type Live, op, RpcError, syncLive } from "../../../src/client/index.ts";
 import type { Simulation } from "../../../src/testing/index.ts";
 import { failSeed, ignoreOutage, testInVirtualTime, testUnderRandomFaults, until } from "./runs.ts";
 
@@ -74,6 +74,25 @@ export function liveSimulations(): void {
     }
     await Promise.all(calls);
     assert.equal(loads, 1);
+  });
+
+  testInVirtualTime("a live map survives an overloaded member during the reload of syncLive", async (sim) => {
+    const client = sim.client();
+    await using map = await client.live(PREFIX);
+    await sim.sleep(1000);
+    for (const target of sim.members) sim.inflict({ kind: "crash", target, ms: 500 });
+    await sim.sleep(5000);
+    const get = client.get.bind(client);
+    let loads = 0;
+    mock.method(client, "get", async (...args: Parameters<typeof get>) => {
+      if (!args[1]?.countOnly && ++loads < 3) throw new RpcError("resource-exhausted", "etcdserver: too many requests");
+      return await get(...args);
+    });
+    await syncLive(map);
+    assert.equal(loads, 3);
+    await client.put(`${PREFIX}a`, "1");
+    await syncLive(map);
+    assert.equal(map.get("a"), "1");
   });
 
   for (const isWatching of [true, false]) {
