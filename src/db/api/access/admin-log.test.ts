@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { create, type DescMethod } from "@bufbuild/protobuf";
 import { RpcError } from "../../../protocol/etcd/index.ts";
-import { Auth, Maintenance } from "../../../protocol/etcd/proto/index.ts";
+import { Auth, KV, Maintenance } from "../../../protocol/etcd/proto/index.ts";
 import { systemClock } from "../../adapters/index.ts";
 import { LateError } from "../late-error.ts";
 import { boundMethod, type Call } from "../service.ts";
@@ -56,6 +56,13 @@ test("an anonymous client cannot flood the log with calls that fail before autho
   recorded.auth.isEnabled = true;
   const learner = new RpcError("failed-precondition", "etcdserver: rpc not supported for learner");
   for (const _ of [1, 2, 3]) await recorded.fail(Auth.method.authDisable, {}, learner);
+  assert.equal(recorded.lines.length, 1);
+});
+
+test("a periodic compaction of an idle cluster does not flood the log", async () => {
+  const recorded = new RecordedLog();
+  const compacted = new RpcError("out-of-range", "etcdserver: mvcc: required revision has been compacted");
+  for (const _ of [1, 2, 3]) await recorded.fail(KV.method.compact, { revision: 5n }, compacted);
   assert.equal(recorded.lines.length, 1);
 });
 

@@ -10,6 +10,7 @@ import {
   AlarmRequestSchema,
   AlarmType,
   AuthRoleGrantPermissionRequestSchema,
+  CompactionRequestSchema,
   Permission_Type,
 } from "../../../protocol/etcd/proto/index.ts";
 import type { AuthReader } from "../../auth/index.ts";
@@ -28,6 +29,7 @@ const MESSAGES = {
   indeterminate: "administrative call may or may not have taken effect",
   denied: "administrative call denied",
   unavailable: "administrative call failed",
+  "failed compaction": "administrative call failed",
   "failed login": "login failed",
 } as const;
 
@@ -45,7 +47,7 @@ export class AdminLog {
    * that a flood of one kind cannot hide another. `suppressed` counts the lines since the last one that was written.
    */
   readonly #limits = new Map<LineKind, { readonly filter: RepeatFilter; suppressed: number }>(
-    (["denied", "unavailable", "failed login"] as const).map((kind) => [
+    (["denied", "unavailable", "failed compaction", "failed login"] as const).map((kind) => [
       kind,
       { filter: new RepeatFilter(), suppressed: 0 },
     ]),
@@ -104,7 +106,9 @@ function lineKindOf(
   if (outcome === "ok") return "succeeded";
   if (outcome === "indeterminate" || outcome === "unavailable") return outcome;
   // A call that has no user and was not denied did not get as far as authorization. A learner rejects calls that early.
-  return lacksUser ? "unavailable" : "failed";
+  if (lacksUser) return "unavailable";
+  // A periodic compaction fails whenever nothing was written since the last one.
+  return isMessage(request, CompactionRequestSchema) ? "failed compaction" : "failed";
 }
 
 function changesAlarm(request: object | undefined): boolean {
