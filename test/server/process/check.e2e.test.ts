@@ -30,6 +30,12 @@ test("--check prints warnings, and creates no log, cache, certificate or data di
   assert.deepEqual(readdirSync(cwd), ["member.yaml"]);
 });
 
+test("--check with a value is not reported as an unknown flag", async () => {
+  const { status, stderr } = await runKeelson(["serve", "--check=true"], { cwd: temporaryDirectory() });
+  assert.equal(status, 2);
+  assert.match(stderr, /--check takes no value/);
+});
+
 for (const flags of [
   ["--config-file=member.yaml"],
   ["--cert-file=missing.crt", "--key-file=missing.key"],

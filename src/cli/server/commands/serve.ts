@@ -9,6 +9,7 @@ import {
   loadConfig,
   ownerGone,
   runServer,
+  ServerConfigError,
 } from "../../../server/index.ts";
 import { manualPage, packageVersion } from "../../package.ts";
 
@@ -26,6 +27,8 @@ export function serveCommand(): Command {
 /** Handles --version and --check here, because they are not settings, and so have no variable or configuration key. */
 async function run(words: readonly string[]): Promise<void> {
   if (words.some((word) => /^--?version$/.test(word))) return printVersions();
+  if (words.some((word) => /^--?check=/.test(word)))
+    throw new ServerConfigError("--check takes no value: pass --check to check the settings, or omit it to start");
   const flags = words.filter((word) => !/^--?check$/.test(word));
   const isCheck = flags.length < words.length;
   return isCheck ? await check(flags) : await serve(flags);
