@@ -64,6 +64,14 @@ test("jitter does not make the leader repeat its appends before a response can a
   }
 });
 
+test("jitter does not make followers depose a working leader", () => {
+  const config = generatedConfig("jitter", { ...workload, lifetime: 14, requests: 140, faults: { jitter_ms: 1000 } });
+  for (const seed of chosenSeeds(20)) {
+    const outageMs = longestOutageMs(runSafely(config, seed));
+    assert.ok(outageMs < 2_500, `no request succeeded for ${outageMs} ms\n${replay(seed)}`);
+  }
+});
+
 test("messages that are held back do not slow down the retries of the course replica", () => {
   const config = generatedConfig("reordered", { ...workload, faults: { reorder: 0.3, reorder_ms: 500 } });
   for (const seed of chosenSeeds(2))

@@ -22,6 +22,9 @@ const burstMs = 20;
 /** Bounds all timeouts, in case the only samples so far come from a long pause. */
 const roundTripMsMax = 5_000;
 
+/** Under evenly distributed jitter, the upper quartile is about three times the lower one. This adds a margin. */
+const jitterFactorMax = 4;
+
 type Timed = Pick<CoursePeerMessage, "clock" | "raft">;
 
 interface Sample {
@@ -47,6 +50,11 @@ export class RoundTrip {
     return Math.min(this.#upperQuartileMs, ...this.#samples.map(({ completeMs }) => completeMs));
   }
 
+  /** Like the upper quartile, it allows for jitter. However, it ignores a minority of messages that were held back. */
+  get usualMs(): number {
+    return Math.min(this.#upperQuartileMs, jitterFactorMax * (this.#quantileMs(0.25) ?? 0));
+  }
+
   /**
    * Records the arrival of a message. Except for the first, a sample counts only once the next one is taken, so that a
    * late message can't make itself look punctual.
@@ -55,11 +63,14 @@ export class RoundTrip {
     const sample = isLeader ? sampleOfAcknowledgedAppend(message, now) : sampleOf(message, now);
     if (sample === undefined || now - this.#sampledAt < burstMs) return;
     this.#sampledAt = now;
-    const sorted = this.#samples.map(({ doubledMs }) => doubledMs).sort((a, b) => a - b);
-    const upperQuartile = sorted[Math.floor(0.75 * (sorted.length - 1))];
-    this.#upperQuartileMs = Math.min(upperQuartile ?? sample.doubledMs, roundTripMsMax);
+    this.#upperQuartileMs = Math.min(this.#quantileMs(0.75) ?? sample.doubledMs, roundTripMsMax);
     this.#samples.push(sample);
     if (this.#samples.length > samplesMax) this.#samples.shift();
+  }
+
+  #quantileMs(fraction: number): number | undefined {
+    const sorted = this.#samples.map(({ doubledMs }) => doubledMs).sort((a, b) => a - b);
+    return sorted[Math.floor(fraction * (sorted.length - 1))];
   }
 }
 

@@ -1,9 +1,9 @@
 // Every timing rule that depends on the round trip (round-trip.ts). Each rule extends a value of settings.ts, which
 // suits a network without delay.
 //
-// A timer that triggers an action, such as a retry or an election, uses the shortest recent round trip. Acting too
-// early is safe, whereas waiting for the slowest messages would delay every failover. A rule that judges a response as
-// late uses the upper quartile, so that ordinary jitter doesn't count.
+// Elections wait for the usual round trip, which ignores messages that were held back: waiting for those would delay
+// every failover. A retry follows the shortest round trip, because it can overtake such a message. A rule that judges a
+// response as late uses the upper quartile.
 import type { RoundTrip } from "./round-trip.ts";
 import type { ReplicaSettings } from "./settings.ts";
 
@@ -22,7 +22,7 @@ export class Timeouts {
 
   /** The interval at which a follower pings a silent leader. */
   get pingMs(): number {
-    return Math.max(this.#settings.askMs, this.#roundTrip.shortestMs / 4);
+    return Math.max(this.#settings.askMs, this.#roundTrip.usualMs / 4);
   }
 
   /**
@@ -30,7 +30,7 @@ export class Timeouts {
    * leader must first confirm its leadership, and so does an earlier election: one for pre-votes, and one for votes.
    */
   get electionDelayMs(): number {
-    return 2.5 * this.#roundTrip.shortestMs;
+    return 2.5 * this.#roundTrip.usualMs;
   }
 
   /**
@@ -39,7 +39,7 @@ export class Timeouts {
    */
   giveWayMs(request: "PreVote" | "RequestVote"): number {
     const roundTrips = request === "PreVote" ? 2.5 : 1.5;
-    return roundTrips * this.#roundTrip.shortestMs;
+    return roundTrips * this.#roundTrip.usualMs;
   }
 
   /** How long Raft waits for a response before it repeats a message: one and a half round trips, within limits. */
@@ -55,13 +55,13 @@ export class Timeouts {
    */
   get raftPace(): number {
     const { electionTimeoutTicks, tickMs } = this.#settings.raft;
-    const neededTicks = 3 * (this.#roundTrip.shortestMs / tickMs);
+    const neededTicks = 3 * (this.#roundTrip.usualMs / tickMs);
     return electionTimeoutTicks / Math.max(electionTimeoutTicks, neededTicks);
   }
 
   /** How long a request waits for a leader. Three round trips are enough for a ping or a read index with a retry. */
   get handOverMs(): number {
-    return this.#settings.handOverMs + 3 * this.#roundTrip.shortestMs;
+    return this.#settings.handOverMs + 3 * this.#roundTrip.usualMs;
   }
 
   /**
