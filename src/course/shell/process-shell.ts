@@ -61,6 +61,7 @@ export class ProcessShell {
 
   /** Runs one line of input, which must not be blank. */
   execute(line: string): Promise<CommandResult> {
+    this.#host.flushEvents(); // for the command `log`
     return this.#run(runCommand(this.#host.world, line, this.#log));
   }
 

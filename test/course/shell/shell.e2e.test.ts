@@ -56,6 +56,13 @@ describe("course shell", { concurrency: 4 }, () => {
     });
   }
 
+  test("a piped log command shows the replicas' output for the previous command", async () => {
+    const words = [...SHELL, "--replica=./3700kvstore", `--out=${temporaryDirectory()}`];
+    const input = `put a 1\n${"get a\nlog 4\n".repeat(10)}`;
+    const { stdout } = await runKeelson(words, { cwd: ROOT, input, env: { KEELSON_REPLICA_LOG: "-" } });
+    assert.match(stdout, /wants to get a .*\n.* ok \S+ to \S+\n1 \(/);
+  });
+
   for (const [delay, put] of [
     ["request", "put k v"],
     ["8", "put k v"],

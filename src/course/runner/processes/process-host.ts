@@ -127,6 +127,11 @@ export class ProcessHost<World extends HostedWorld<Buffer>> {
     await finished;
   }
 
+  /** Records the events that are still in the backlog, so that their observer has seen everything up to now. */
+  flushEvents(): void {
+    this.#recorder.flush();
+  }
+
   /** Terminates all replica processes. Finishes within seconds even if they ignore SIGTERM. */
   async stop(): Promise<void> {
     for (const id of this.world.fleet.ids) this.#terminate(id);
