@@ -90,6 +90,19 @@ test("the WAL is not read for a backlog that fits in memory", () => {
   assert.equal(cluster.countOf("limit reached: log read back"), 0);
 });
 
+test("a follower that falls behind without a snapshot gets one, instead of a replay or an overrun", () => {
+  const { cluster, follower, write } = duringTransfer({ transferMs: 0 });
+  requireSameStores(cluster);
+  cluster.run(2000);
+  const before = { snapshots: cluster.snapshotsInstalled, reads: cluster.countOf("limit reached: log read back") };
+  cluster.cutOff(follower.id);
+  write(4 * LOG_PUTS, 20);
+  cluster.heal();
+  requireCaughtUp(cluster, { snapshots: before.snapshots + 1 });
+  assert.equal(cluster.countOf("limit reached: log read back"), before.reads);
+  assert.equal(cluster.countOf("catch-up overrun: store"), 0);
+});
+
 test("two slow followers read the WAL from different positions", () => {
   const { cluster, write } = duringTransfer({ voters: 5 });
   write(150);

@@ -1,8 +1,10 @@
 // Decides for which followers a leader keeps compacted entries in its WAL (wal-archive.ts).
 //
-// The retention begins only when a compaction would cut off an active follower. It ends when that follower has reached
-// the entries in memory or has become inactive, or at one of two limits, which bound the cost of a follower that
-// responds but makes no progress:
+// The retention begins only when a compaction would cut off a follower that is catching up after a snapshot. Any other
+// follower gets a snapshot first, which can be much faster than replaying many overwrites of a few keys.
+//
+// The retention ends when the follower has reached the entries in memory or has become inactive, or at one of two
+// limits, which bound the cost of a follower that responds but makes no progress:
 // - The size of the store. A link that is faster than the writes sends the store before the backlog grows as large,
 //   and beyond that size another snapshot is cheaper than the backlog.
 // - The disk space that nothing else needs (`retainedBytesMax` in disk-reserve.ts).
@@ -49,7 +51,7 @@ export class LogRetention {
     const { node, archive, followers, canProbeStores } = this.parts;
     const lastDropped = compaction.index - compaction.keepEntries;
     const lagging = followers.poll().filter(({ resumeIndex }) => resumeIndex < lastDropped);
-    if (lagging.length > 0 && canProbeStores()) {
+    if (lagging.some(({ isCatchingUp }) => isCatchingUp) && canProbeStores()) {
       archive.compact(compaction);
     } else {
       const cutOff = lagging.filter(({ resumeIndex }) => resumeIndex >= node.firstIndex - 1);
