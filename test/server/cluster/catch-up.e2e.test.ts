@@ -1,4 +1,4 @@
-// A follower catches up from the leader's WAL, with bounded memory on both sides.
+// A follower catches up from the leader's WAL, with bounded memory on both sides. The cluster can be rolled back meanwhile.
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { test } from "node:test";
@@ -54,5 +54,30 @@ for (const release of [undefined, RELEASE_0_6_1] as const) {
       t.diagnostic(`${member === leader ? "leader" : "follower"}: ${Math.round(peak)} MiB`);
       assert.ok(peak < CHART_MEMORY_MIB / 2, `${member.name} used ${peak} MiB`);
     }
+  });
+}
+
+for (const phase of ["transfer", "replay"]) {
+  const skip = skipWithout(RELEASE_0_6_1);
+  test(`both members return to release 0.6.1 after kill -9 during the ${phase}`, { skip }, async (t) => {
+    const { cluster, leader, follower, link, write, catchUp, snapshots } = await duringTransfer(t);
+    await write(80);
+    if (phase === "replay") {
+      link.bytesPerSecond = 4 * MIB;
+      await eventually("the snapshot is installed", () => snapshots() === 1, { timeoutMs: TIMEOUT_MS });
+    }
+    assert.ok(segmentsIn(leader.dataDir) > USUAL_SEGMENTS, "the leader retains a backlog");
+    await Promise.all([leader.kill(), follower.kill()]);
+
+    link.bytesPerSecond = Number.POSITIVE_INFINITY;
+    const old = checkOut(RELEASE_0_6_1);
+    for (const member of cluster.members) {
+      member.checkout = old;
+      member.start();
+    }
+    await leader.ready();
+    await catchUp();
+    await write(20);
+    await eventually("the old release deletes the segments", () => segmentsIn(leader.dataDir) <= USUAL_SEGMENTS);
   });
 }

@@ -38,14 +38,19 @@ export async function duringTransfer(t: TestContext, prepare: Prepare = () => un
   await prepare({ leader, follower }, resources);
   const link = throttle(cluster.links ?? assert.fail(), 1, TRICKLE_BYTES_PER_SECOND);
   let puts = 0;
+  /** The revision of each key's last acknowledged put. */
+  const acknowledged = new Map<string, number>();
   const write = async (mib: number): Promise<void> => {
     const end = puts + (mib * MIB) / VALUE_BYTES;
     const writer = async () => {
-      while (puts < end) await client.put(`key/${puts++ % 1000}`, randomBytes(VALUE_BYTES));
+      while (puts < end) {
+        const key = `key/${puts++ % 1000}`;
+        acknowledged.set(key, (await client.put(key, randomBytes(VALUE_BYTES))).header.revision);
+      }
     };
     await Promise.all(Array.from({ length: WRITERS }, writer));
   };
-  /** Writes until the follower has everything that was written before, and compares the two stores. */
+  /** Writes until the follower has everything that was written before, and checks both stores. */
   const catchUp = async (): Promise<void> => {
     const { revision } = (await client.put("last", "")).header;
     const hasCaughtUp = async () => {
@@ -54,9 +59,10 @@ export async function duringTransfer(t: TestContext, prepare: Prepare = () => un
     };
     await eventually("the follower catches up", hasCaughtUp, { timeoutMs: TIMEOUT_MS, intervalMs: 100 });
     assert.ok(follower.isRunning, "the follower has survived");
-    const read = async (from: Client) =>
-      (await from.get("key/", { prefix: true, keysOnly: true, serializable: true })).kvs;
-    assert.deepEqual(await read(reader), await read(client));
+    for (const from of [client, reader]) {
+      const { kvs } = await from.get("key/", { prefix: true, keysOnly: true, serializable: true });
+      assert.deepEqual(new Map(kvs.map(({ keyText, modRevision }) => [keyText, modRevision])), acknowledged);
+    }
   };
 
   leader.addFlags(`--initial-cluster=${leader.name}=${leader.peerUrl}`);
@@ -67,5 +73,5 @@ export async function duringTransfer(t: TestContext, prepare: Prepare = () => un
   follower.start();
   await follower.logs("started receiving a snapshot");
   const snapshots = () => follower.log.split("installed a snapshot from the leader").length - 1;
-  return { leader, follower, link, write, catchUp, snapshots };
+  return { cluster, leader, follower, link, write, catchUp, snapshots };
 }
