@@ -10,6 +10,7 @@ export const NEEDS_LOOP_DEVICES = "needs root privileges and Linux's loop device
 /** The reason for which each file may skip tests. A program that can be installed is never one. */
 const LISTED: Readonly<Record<string, string>> = {
   "test/package.e2e.test.ts": SHORT_RUN,
+  "test/releases/stored.e2e.test.ts": SHORT_RUN,
   "test/server/auth/access-matrix.e2e.test.ts": SHORT_RUN,
   "test/server/cluster/rolling-upgrade.e2e.test.ts": SHORT_RUN,
   // Debian 13 and later have no etcd 3.4.

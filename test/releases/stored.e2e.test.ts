@@ -17,6 +17,7 @@ import { converted, hasOnlySqlite } from "../support/cluster/store-engine.ts";
 import { eventually } from "../support/eventually.ts";
 import { ROOT } from "../support/repository.ts";
 import { runKeelson } from "../support/run-program.ts";
+import { skipInShortRun } from "../support/short-run.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { fixtureOf, RELEASES } from "./releases.ts";
 import {
@@ -65,8 +66,12 @@ function fieldsOf(value: unknown, at = ""): readonly string[] {
   return [at, ...fields.flatMap(([name, item]) => fieldsOf(item, `${at}.${name}`))];
 }
 
+/** A short run covers the oldest release, the last one that used lmdb, and the newest. */
+const SHORT_RUN_RELEASES = [RELEASES[0], "a7c46200", RELEASES.at(-1)];
+
 for (const release of RELEASES) {
-  describe(`files stored by release ${release}`, () => {
+  const skip = !SHORT_RUN_RELEASES.includes(release) && skipInShortRun;
+  describe(`files stored by release ${release}`, { skip }, () => {
     const directory = temporaryDirectory();
     execFileSync("tar", ["-xzf", fixtureOf(release, "stored.tar.gz"), "-C", directory]);
     const answers: Answers = JSON.parse(readFileSync(path.join(directory, "answers.json"), "utf8"));
