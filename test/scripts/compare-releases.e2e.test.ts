@@ -16,7 +16,7 @@ const compareReleases = (...words: string[]) =>
     timeoutMs: 280_000,
   });
 
-for (const row of ROWS.filter(({ name }) => /\/(normal|healthy\/idle)$/.test(name))) {
+for (const row of ROWS.filter(({ name }) => /\/(normal|healthy|healthy\/idle)$/.test(name))) {
   const skip = !row.isSimulated && (withoutVolumes || skipWithoutEtcd35());
   test(`every operation of ${row.name} succeeds, or is aborted`, { skip }, async () => {
     const results = await build.run(row, row.operations, 0);

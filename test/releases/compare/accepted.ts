@@ -30,6 +30,12 @@ export const ACCEPTED: Readonly<Record<string, readonly AcceptedDifference[]>> =
   "0.7.0": [
     ...ABORTS_AROUND_RELEASES,
     {
+      comparedWith: ["0.6.1"],
+      cells: "course/held-messages/failovers",
+      regressions: ["more messages"],
+      reason: "Failovers are several times faster than in 0.6.1, so a leader is replicating for more of the run.",
+    },
+    {
       comparedWith: ["0.6.0"],
       cells: "client/healthy/mixed-burst/!(load)",
       regressions: ["slower"],

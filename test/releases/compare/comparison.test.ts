@@ -11,6 +11,7 @@ const outcome = (durationMs: number, ...problems: Problem[]): Outcome => ({ dura
 const OK = outcome(100);
 const SLOW = outcome(5000);
 const EXIT = outcome(100, { kind: "exit" });
+const sending = (messages: number): Outcome => ({ ...OK, costs: { messages } });
 const error = (subject: string) => outcome(100, { kind: "error", subject });
 
 const ROW: Row = {
@@ -42,7 +43,7 @@ async function compare(earlier: Script, later: Script, accepted: readonly Accept
 const succeeds = () => OK;
 const exits = () => EXIT;
 
-test("new problems and longer durations are regressions, but improvements and outliers are not", () => {
+test("new problems and higher costs are regressions, but improvements and outliers are not", () => {
   const missing = (...names: string[]) =>
     outcome(1, ...names.map((subject): Problem => ({ kind: "missing file", subject })));
   const cases: [earlier: Outcome[], later: Outcome[], expected: string[]][] = [
@@ -58,6 +59,8 @@ test("new problems and longer durations are regressions, but improvements and ou
     [[error("A")], [SLOW], []],
     [[OK, OK, OK], [OK, OK, SLOW], []],
     [[OK, OK, SLOW], [OK, SLOW, SLOW], ["slower"]],
+    [[sending(100)], [sending(150)], []],
+    [[sending(100)], [sending(151)], ["more messages"]],
   ];
   for (const [earlier, later, expected] of cases)
     assert.deepEqual(regressions({ earlier, later }, ROW.tolerance), expected, JSON.stringify({ earlier, later }));

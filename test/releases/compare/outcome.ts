@@ -25,12 +25,14 @@ export interface Problem {
 export interface Outcome {
   readonly problems: readonly Problem[];
   readonly durationMs: number;
+  /** Other resources that the operation used, by unit, such as "messages". */
+  readonly costs?: Readonly<Record<string, number>>;
 }
 
 /** One outcome for each seed, or the reason why the cell could not run. */
 export type CellResult = { readonly outcomes: readonly Outcome[] } | { readonly notRun: string };
 
-/** A cell is slower if it takes more than `factor` times the earlier duration, plus `marginMs`. */
+/** A duration may grow to `factor` times the earlier one, plus `marginMs`. Other costs have no margin. */
 export interface Tolerance {
   readonly factor: number;
   readonly marginMs: number;
@@ -73,7 +75,7 @@ export function labelOf({ kind, subject }: Problem): string {
   return subject === undefined ? kind : `${kind} (${subject})`;
 }
 
-/** Lists the ways in which the later outcomes are worse: the labels of their new problems, and "slower". */
+/** Lists the ways in which the later outcomes are worse: the labels of their new problems, and their higher costs. */
 export function regressions(
   { earlier, later }: Record<"earlier" | "later", readonly Outcome[]>,
   { factor, marginMs }: Tolerance,
@@ -88,18 +90,29 @@ export function regressions(
   const added = problemsIn(later).filter((problem) => isNew(problem) && !isImprovement(problem));
   const labels = [...new Set(added.map(labelOf))];
 
-  // Only equal outcomes have comparable durations: a success may take longer than an immediate error.
-  const slower = later.filter((outcome) => {
-    const earlierMs = medianMs(earlier.filter((other) => summaryOf(other) === summaryOf(outcome)));
-    return earlierMs !== undefined && outcome.durationMs > factor * earlierMs + marginMs;
-  });
-  return slower.length > later.length / 2 ? [...labels, "slower"] : labels;
+  // Only equal outcomes have comparable costs: a success may take longer than an immediate error.
+  const exceeds = (costOf: (outcome: Outcome) => number | undefined, margin: number): boolean => {
+    const exceeding = later.filter((outcome) => {
+      const equal = earlier.filter((other) => summaryOf(other) === summaryOf(outcome));
+      const before = median(equal.flatMap((other) => costOf(other) ?? []));
+      return before !== undefined && (costOf(outcome) ?? 0) > factor * before + margin;
+    });
+    return exceeding.length > later.length / 2;
+  };
+  if (exceeds(({ durationMs }) => durationMs, marginMs)) labels.push("slower");
+  for (const unit of Object.keys(later[0]?.costs ?? {}))
+    if (exceeds(({ costs }) => costs?.[unit], 0)) labels.push(`more ${unit}`);
+  return labels;
 }
 
 /** Describes outcomes in one line, such as "success in 12 ms or exit in 3 ms". */
 export function describe(outcomes: readonly Outcome[]): string {
   const groups = [...Map.groupBy(outcomes, summaryOf)];
-  return groups.map(([summary, same]) => `${summary} in ${medianMs(same)?.toFixed(0)} ms`).join(" or ");
+  const descriptions = groups.map(([summary, same]) => {
+    const costs = Object.entries(same[0]?.costs ?? {}).map(([unit, amount]) => ` with ${amount.toFixed(0)} ${unit}`);
+    return `${summary} in ${medianMs(same)?.toFixed(0)} ms${costs.join("")}`;
+  });
+  return descriptions.join(" or ");
 }
 
 export function problemsIn(outcomes: readonly Outcome[]): readonly Problem[] {

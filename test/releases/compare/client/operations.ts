@@ -136,6 +136,13 @@ export const EXCLUSIVE_OPERATIONS: Readonly<Record<string, Operation>> = {
   "lock-after-many-puts": releases(MANY, ({ client, key }, work) => client.lock(key, work)),
   "delete-after-many-reads": deletesAfterReads(MANY),
   "queued-increments": addsUp(250, (client, key) => client.increment(key)),
+  "update-after-conflicts": followsEarlierWrites(({ client, key }, change) => client.update(key, change)),
+  "transaction-after-conflicts": followsEarlierWrites(({ client, key }, change) =>
+    client.transaction(async (tx) => {
+      await tx.get(key);
+      tx.put(key, await change());
+    }),
+  ),
   "large-value": writes(LARGE_VALUE, ({ client, key }) => client.put(key, LARGE_VALUE)),
   "list-many-pages": async ({ client, other, key, start, op }) => {
     for (let batch = 0; batch < 11; batch++)
@@ -329,6 +336,25 @@ function releases(
       for (let index = 0; index < count; index++) client.put(`${key}row`, String(index)).catch(() => undefined);
     });
   });
+}
+
+/** A read-modify-write whose last attempt starts a put behind a waiting release. The commit must follow that put. */
+function followsEarlierWrites(write: (context: Context, change: () => Promise<string>) => Promise<unknown>): Operation {
+  return async (context) => {
+    const { client, other, key, start } = context;
+    const lock = await client.lock(`${key}lock`);
+    await start();
+    const earlier: Promise<unknown>[] = [];
+    let conflicts = 0;
+    await write(context, async () => {
+      if (conflicts++ < 3) await other.put(key, "1");
+      else
+        earlier.push(...times(250, () => client.increment(`${key}count`)), lock.release(), client.put(`${key}row`, ""));
+      return "2";
+    }).finally(() => Promise.all(earlier));
+    const revision = (await other.getKey(key))?.modRevision ?? assert.fail();
+    check((await other.getKey(`${key}row`, { revision })) !== undefined, "reordered");
+  };
 }
 
 function deletesAfterReads(count: number): Operation {

@@ -135,6 +135,22 @@ export class Deployment implements AsyncDisposable {
     return revision;
   }
 
+  /** Deletes all keys and their history. */
+  async deleteAll(client: Client): Promise<void> {
+    this.acknowledged.clear();
+    const { header } = await client.delete("", { prefix: true });
+    await client.compact(header.revision, { physical: true });
+  }
+
+  /** Restarts one member at a time. */
+  async restartMembers(): Promise<void> {
+    for (const member of this.members) {
+      check((await member.stop()) === 0, "exit");
+      member.start();
+      await member.ready();
+    }
+  }
+
   /** Checks that a client can read every acknowledged value. */
   async checkData(client: Client): Promise<void> {
     const missing = new Map(this.acknowledged);

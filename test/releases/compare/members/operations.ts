@@ -2,29 +2,18 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import path from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
-import type { Client } from "../../../../src/client/index.ts";
+import { setTimeout as delay, setImmediate } from "node:timers/promises";
 import { collect } from "../../../support/collect.ts";
 import { eventually } from "../../../support/eventually.ts";
+import { heapBytes } from "../../../support/heap.ts";
+import { MIB } from "../../../support/private-volume.ts";
+import { runProgram } from "../../../support/run-program.ts";
 import { ETCD_35, skipWithoutEtcd35 } from "../../../support/system-programs.ts";
 import { loadEntryPoint } from "../library.ts";
 import { check, type Problem, ProblemError } from "../outcome.ts";
-import type { Phases } from "../row.ts";
-import { type Deployment, type Kind, numberedKeys, ROOT_USER, TIMEOUT_MS } from "./deployment.ts";
-
-interface Context extends Phases {
-  readonly deployment: Deployment;
-  /** A new client for all members. */
-  readonly client: Client;
-}
-
-export interface Operation {
-  /** The only kind of deployment to which the operation applies. */
-  readonly only?: Kind;
-  /** The only conditions with which the operation is combined. */
-  readonly conditions?: readonly string[];
-  run(context: Context): Promise<void>;
-}
+import { CATCH_UP_OPERATIONS } from "./catch-up.ts";
+import { type Deployment, numberedKeys, ROOT_USER, TIMEOUT_MS } from "./deployment.ts";
+import type { Operation } from "./operation.ts";
 
 /** With the rest of its request, such a value is just below the default limit of 1.5 MiB. */
 const LARGE_VALUE = "v".repeat(1_570_000);
@@ -114,7 +103,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     async run({ deployment, client, start, afterwards }) {
       await client.auth.enable();
       // After a restart, the members have not checked any password, so they must start their bcrypt threads.
-      await restartMembers(deployment);
+      await deployment.restartMembers();
       await start();
       afterwards(async () => {
         await using root = deployment.connect({ credentials: ROOT_USER });
@@ -173,10 +162,70 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       afterwards(() => checkBackup(deployment, file));
     },
   },
+  // A restore opens no port, so it must not need what only a running member needs, such as certificates.
+  restore: {
+    only: "server",
+    conditions: ["normal"],
+    async run({ deployment, start }) {
+      const keelson = path.join(deployment.directory, "bin/keelson");
+      const file = path.join(deployment.cluster.directory, "restored.db");
+      await deployment.runCommand(keelson, ["snapshot", "save", file]);
+      await start();
+      const flags = ["--listen-peer-urls=https://127.0.0.1:1", `--data-dir=${file}.directory`];
+      const { status, stderr } = await runProgram(keelson, ["snapshot", "restore", file, ...flags]);
+      assert.equal(status, 0, stderr);
+    },
+  },
+  "private-log": {
+    conditions: ["normal"],
+    async run({ deployment, client, start }) {
+      const secret = "not-for-the-log";
+      await start();
+      await client.put("private", secret);
+      await client.auth.addUser("private", `${secret}-1`);
+      await client.auth.changePassword("private", `${secret}-2`);
+      // These URLs are invalid, because they have no port.
+      for (const url of [`http://user:${secret}@127.0.0.1`, `user:${secret}@127.0.0.1`])
+        await assert.rejects(client.cluster.add([url], { isLearner: true }));
+      await deployment.restartMembers(); // flushes the logs
+      for (const { log } of deployment.members) check(!log.includes(secret), "wrong result", "secret in the log");
+    },
+  },
+  "repeated-failures": {
+    only: "server",
+    conditions: ["normal"],
+    async run({ deployment, client, start, recordCost }) {
+      const member = deployment.cluster.member(0);
+      const { revision } = (await client.put("compacted", "")).header;
+      await client.compact(revision);
+      await start();
+      const logLength = member.log.length;
+      for (let call = 0; call < 500; call++) await assert.rejects(client.compact(revision), { code: "out-of-range" });
+      await deployment.restartMembers(); // flushes the log
+      recordCost("log lines", member.log.slice(logLength).split("\n").length);
+    },
+  },
+  // Each group of increments waits behind the revocation that follows the previous group.
+  "increments-between-releases": {
+    only: "server",
+    conditions: ["normal"],
+    async run({ client, start, recordCost }) {
+      const leases = await Promise.all(Array.from({ length: 12 }, () => client.lease(600)));
+      await start();
+      const bytesBefore = heapBytes();
+      const calls = leases.flatMap((lease) => [
+        ...Array.from({ length: 1200 }, (_, index) => client.increment(`counts/${lease.id}/${index % 20}`)),
+        lease.revoke(),
+      ]);
+      await setImmediate();
+      recordCost("MiB of the client's heap", (heapBytes() - bytesBefore) / MIB);
+      await Promise.all(calls);
+    },
+  },
   restart: {
     async run({ deployment, start }) {
       await start();
-      await restartMembers(deployment);
+      await deployment.restartMembers();
     },
   },
   snapshot: {
@@ -243,44 +292,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       assert.equal((await client.get("scattered/", { prefix: true })).kvs.length, keys.length); // 36 MB in one response
     },
   },
-  // This one also leaves the members with a small log.
-  "snapshot-under-writes": {
-    only: "production",
-    conditions: ["normal", "slow-link"],
-    async run({ deployment, start }) {
-      const { cluster } = deployment;
-      const follower = cluster.member(2);
-      for (const member of cluster.members) member.addFlags("--max-log-bytes=2000000");
-      await restartMembers(deployment);
-      deployment.setConnected(2, false);
-      await Promise.all(cluster.members.slice(0, 2).map((member) => member.ready()));
-      await using client = deployment.connect({ endpoints: cluster.clientUrls.slice(0, 2) });
-      await using reader = deployment.connect({ endpoints: follower.clientUrl });
-      await deployment.putAll(client, numberedKeys("missed/", 3000), "m".repeat(8000));
-      await delay(5000); // the leader stops retaining entries for a follower after two election timeouts
-      await start();
-      const logLength = follower.log.length;
-      const snapshots = () => follower.log.slice(logLength).split("installed a snapshot").length - 1;
-      deployment.setConnected(2, true);
-      // These writes use at most 1.6 MB/s, which is less than half of a slow link.
-      for (let hasCaughtUp = false; !hasCaughtUp && snapshots() <= 1; ) {
-        const revision = await deployment.putAll(client, numberedKeys("meanwhile/", 100), "m".repeat(8000));
-        await delay(500);
-        hasCaughtUp = (await reader.get("meanwhile/0", { serializable: true })).header.revision >= revision;
-      }
-      check(snapshots() === 1, "wrong result", snapshots() === 0 ? "no snapshot was sent" : "several snapshots");
-    },
-  },
+  ...CATCH_UP_OPERATIONS,
 };
-
-/** Restarts one member at a time. */
-async function restartMembers(deployment: Deployment): Promise<void> {
-  for (const member of deployment.members) {
-    check((await member.stop()) === 0, "exit");
-    member.start();
-    await member.ready();
-  }
-}
 
 async function checkBackup(deployment: Deployment, file: string): Promise<void> {
   check(existsSync(file), "missing file", "backup");

@@ -8,7 +8,8 @@ import { type CellResult, type Outcome, type Problem, ProblemError, problemsIn, 
 import { divide, type Row, type RowRequest, type RowResults } from "../row.ts";
 import { CONDITIONS, type Condition } from "./conditions.ts";
 import { Deployment, KINDS, type Kind, TIMEOUT_MS } from "./deployment.ts";
-import { OPERATIONS, type Operation } from "./operations.ts";
+import type { Operation } from "./operation.ts";
+import { OPERATIONS } from "./operations.ts";
 
 const TOLERANCE = { factor: 1.5, marginMs: 2000 };
 const HANG_MS = 90_000;
@@ -64,7 +65,12 @@ async function runCell(deployment: Deployment, condition: Condition, operation: 
     await condition.begin?.(deployment, afterwards);
     beganMs = performance.now();
   };
-  const problems = await supervise(deployment, () => operation.run({ deployment, client, start, afterwards }));
+  const costs: Record<string, number> = {};
+  const recordCost = (unit: string, amount: number): void => {
+    costs[unit] = amount;
+  };
+  const context = { deployment, client, start, afterwards, recordCost };
+  const problems = await supervise(deployment, () => operation.run(context));
   if (beganMs === undefined) throw new Error(`the preparation failed: ${problems[0]?.detail ?? problems[0]?.kind}`);
   const durationMs = performance.now() - beganMs;
 
@@ -73,7 +79,7 @@ async function runCell(deployment: Deployment, condition: Condition, operation: 
   }
   // After an exit, the errors and the duration depend only on which call happened to be in flight.
   const exits = exitsOf(deployment);
-  return exits.length > 0 ? { problems: exits, durationMs: 0 } : { problems, durationMs };
+  return exits.length > 0 ? { problems: exits, durationMs: 0 } : { problems, durationMs, costs };
 }
 
 /** Runs an action, but stops waiting for it if it hangs, or if a member stays down. */
