@@ -33,7 +33,7 @@ export class ActiveFollowers {
   /** The result of the last poll. */
   private active: readonly ActiveFollower[] = [];
 
-  /** A follower has caught up when it is at most `lagEntriesMax` entries behind, and they are all in memory. */
+  /** A follower has caught up when it is at most `lagEntriesMax` entries behind, in the newer half of the log. */
   constructor(parts: Parts, lagEntriesMax: number) {
     this.parts = parts;
     this.lagEntriesMax = lagEntriesMax;
@@ -67,8 +67,9 @@ export class ActiveFollowers {
   private isFarBehind({ id, index, needsSnapshot }: FollowerPosition): boolean {
     const { node, archive } = this.parts;
     if (needsSnapshot || archive.isServing(id)) return true;
-    // With large values, `lagEntriesMax` entries can be more than the log in memory holds.
-    const caughtUpIndex = Math.max(node.lastApplied - this.lagEntriesMax, node.firstIndex - 1);
-    return this.wasCatchingUp(id) && index < caughtUpIndex;
+    // With large values, `lagEntriesMax` entries can be more than the log in memory holds. A follower that has only just
+    // reached that log is then almost at the size limit, and the next compaction could cut it off.
+    const halfOfLog = Math.floor((node.lastApplied - node.firstIndex + 1) / 2);
+    return this.wasCatchingUp(id) && index < node.lastApplied - Math.min(this.lagEntriesMax, halfOfLog);
   }
 }
