@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import path from "node:path";
 import { test } from "node:test";
-import { workingTreeBuild } from "../releases/compare/builds.ts";
+import { ROW_TIMEOUT_MS, workingTreeBuild } from "../releases/compare/builds.ts";
 import { problemsIn } from "../releases/compare/outcome.ts";
 import { ROWS } from "../releases/compare/rows.ts";
 import { skipWithout } from "../releases/releases.ts";
@@ -18,7 +18,7 @@ const compareReleases = (...words: string[]) =>
 
 for (const row of ROWS.filter(({ name }) => /\/(normal|healthy|healthy\/idle)$/.test(name))) {
   const skip = !row.isSimulated && (withoutVolumes || skipWithoutEtcd35());
-  test(`every operation of ${row.name} succeeds, or is aborted`, { skip }, async () => {
+  test(`every operation of ${row.name} succeeds, or is aborted`, { skip, timeout: ROW_TIMEOUT_MS }, async () => {
     const results = await build.run(row, row.operations, 0);
     assert.deepEqual(Object.keys(results), row.operations);
     for (const [operation, result] of Object.entries(results)) {

@@ -12,7 +12,7 @@ import type { Build } from "./comparison.ts";
 import type { Row, RowRequest, RowResults } from "./row.ts";
 
 const CACHE = path.join(ROOT, "runs", "compare-releases");
-const ROW_TIMEOUT_MS = 30 * 60_000;
+export const ROW_TIMEOUT_MS = 30 * 60_000;
 
 /** Finds a release by its commit or its version. Throws if there is none, or if the git history lacks it. */
 export function findRelease(name: string): Release {
