@@ -70,11 +70,13 @@ async function runRow(network: object, { directory, operations, round }: RowRequ
 }
 
 function outcomeOf({ totals, distributions }: CampaignReport): Outcome {
-  const medianOf = (name: string): number =>
-    distributions?.[0]?.measures.find(({ measure }) => measure === name)?.median ?? assert.fail(`no ${name}`);
+  const medianOf = (name: string) => distributions?.[0]?.measures.find(({ measure }) => measure === name)?.median;
+  const latencyMs = medianOf("end-to-end median ms");
+  // A replica that completes no request has no latency.
+  if (latencyMs === undefined) return { problems: [{ kind: "cannot run" }], durationMs: 0 };
   return {
     problems: totals.failures.map(({ rule, detail }) => ({ kind: "wrong result", subject: rule, detail })),
-    durationMs: medianOf("end-to-end median ms"),
-    costs: { messages: medianOf("messages") },
+    durationMs: latencyMs,
+    costs: { messages: medianOf("messages") ?? assert.fail("the report has no message count") },
   };
 }
