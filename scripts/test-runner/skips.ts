@@ -19,6 +19,8 @@ const LISTED: Readonly<Record<string, string>> = {
   "test/deploy/image.deploy.test.ts": "needs the right to create a memory cgroup below its own",
   "test/server/cluster/catch-up.e2e.test.ts": "needs the right to create a memory cgroup below its own",
   // An unprivileged container has no loop devices.
+  "src/platform/files/free-space.e2e.test.ts": NEEDS_LOOP_DEVICES,
+  "test/server/storage/low-disk.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/embedded/full-volume.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/scripts/compare-releases.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/full-volume.e2e.test.ts": NEEDS_LOOP_DEVICES,
