@@ -33,10 +33,14 @@ export async function freeSpace(directory: string): Promise<{ freeBytes: number;
 }
 
 function usableBytesOf(stats: StatsFs): number {
-  if (stats.type === BTRFS || !isRootOfHost()) return bytesOf(stats.bavail, stats);
+  if (!mayUseReserved(stats)) return bytesOf(stats.bavail, stats);
   // This is not limited to the type ext4, because a container's overlay file system reports ext4's figures as its own.
   const internalBlocks = Math.min(INTERNAL_BLOCKS.max, Math.ceil(INTERNAL_BLOCKS.share * stats.blocks));
   return bytesOf(Math.max(stats.bavail, stats.bfree - internalBlocks), stats);
+}
+
+function mayUseReserved({ type }: StatsFs): boolean {
+  return type !== BTRFS && isRootOfHost();
 }
 
 /** In a rootless container, user 0 is an ordinary user of the host, and cannot use the reserved blocks. */
@@ -64,10 +68,12 @@ function bytesOf(blockCount: number, { blocks, bsize, frsize }: StatsFs): number
 
 /**
  * Throws `noSpaceError` unless a task that needs `neededBytes` in total fits into `directory`. `writtenBytes` is the
- * part that the task has already written.
+ * part that the task has already written. The need is a cautious estimate, so root may count ext4's internal blocks
+ * here. Subtracting them would reject copies that fit, such as the defragmentation that relieves a low disk.
  */
 export function requireFreeBytes(directory: string, neededBytes: number, { writtenBytes = 0 } = {}): void {
-  const availableBytes = usableBytes(directory) + writtenBytes;
+  const stats = statfsSync(directory);
+  const availableBytes = bytesOf(mayUseReserved(stats) ? stats.bfree : stats.bavail, stats) + writtenBytes;
   if (availableBytes < neededBytes) throw noSpaceError(directory, { neededBytes, availableBytes });
 }
 

@@ -49,6 +49,16 @@ for (const leftMib of [1, 2]) {
   });
 }
 
+test("as root on ext4, a store that just fits is defragmented with 24 MiB free", { skip: withoutVolumes }, async () => {
+  await using volume = await PrivateVolume.create(512);
+  await using member = await CheckedMember.start({ volume });
+  await member.write(16 * MIB, { valueBytes: 1000 });
+  await member.client.maintenance.defragment(); // waits until the store is on disk
+  volume.fill(24 * MIB);
+  await member.client.maintenance.defragment();
+  await member.assertNothingLost();
+});
+
 test("the Raft log stays within a volume that is smaller than its size limit", { skip }, () => {
   onVolume(
     128,
