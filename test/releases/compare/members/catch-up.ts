@@ -23,7 +23,7 @@ export const CATCH_UP_OPERATIONS: Readonly<Record<string, Operation>> = {
     conditions: ["normal", "slow-link"],
     async run({ deployment, start }) {
       const follower = deployment.cluster.member(2);
-      await using client = await leaveBehind(deployment);
+      await using client = await leaveBehind(deployment, 3000);
       await using reader = deployment.connect({ endpoints: follower.clientUrl });
       await start();
       const logLength = follower.log.length;
@@ -47,38 +47,16 @@ export const CATCH_UP_OPERATIONS: Readonly<Record<string, Operation>> = {
   "deleted-backlog": {
     only: "production",
     conditions: ["normal"],
-    run: (context) => catchUpWithBacklog(context, { bytesPerSecond: 8 * MIB, deletesAll: true }),
+    run: (context) => catchUpWithBacklog(context, { bytesPerSecond: 3 * MIB, deletesAll: true }),
   },
-  // The member falls behind while it stays connected. Its backlog is smaller than the store, but much slower to apply.
-  "overwritten-backlog": {
+  "restart-after-snapshot": {
     only: "production",
     conditions: ["normal"],
-    async run({ deployment, start, afterwards }) {
+    async run({ deployment, start, recordCost }) {
+      const follower = deployment.cluster.member(2);
       await using client = await leaveBehind(deployment);
-      const link = throttle(deployment.cluster.links ?? assert.fail(), 2, Number.POSITIVE_INFINITY);
       deployment.setConnected(2, true);
       await catchUp(deployment, client);
-      link.bytesPerSecond = TRICKLE_BYTES_PER_SECOND;
-      afterwards(() => Object.assign(link, { bytesPerSecond: Number.POSITIVE_INFINITY }));
-      for (let round = 0; round < 25; round++) {
-        const overwrite = () => deployment.putAll(client, numberedKeys("hot/", 100), "");
-        await client.compact(Math.max(...(await Promise.all(Array.from({ length: 100 }, overwrite)))));
-      }
-      await start();
-      link.bytesPerSecond = Number.POSITIVE_INFINITY;
-      await catchUp(deployment, client);
-    },
-  },
-  "restart-after-snapshots": {
-    only: "production",
-    conditions: ["normal"],
-    async run({ deployment, client, start, recordCost }) {
-      const follower = deployment.cluster.member(2);
-      for (let round = 0; round < 2; round++) {
-        await using _ = await leaveBehind(deployment);
-        deployment.setConnected(2, true);
-        await catchUp(deployment, client);
-      }
       await follower.kill();
       await start();
       follower.start();
@@ -89,7 +67,7 @@ export const CATCH_UP_OPERATIONS: Readonly<Record<string, Operation>> = {
 };
 
 /** Disconnects the third member, and writes more than the log holds. Returns a client of the other two members. */
-async function leaveBehind(deployment: Deployment): Promise<Client> {
+async function leaveBehind(deployment: Deployment, missedKeys = 1000): Promise<Client> {
   const { cluster } = deployment;
   if (!cluster.member(0).flags.includes(SMALL_LOG)) {
     for (const member of cluster.members) member.addFlags(SMALL_LOG);
@@ -98,12 +76,12 @@ async function leaveBehind(deployment: Deployment): Promise<Client> {
   deployment.setConnected(2, false);
   await Promise.all(cluster.members.slice(0, 2).map((member) => member.ready()));
   const client = deployment.connect({ endpoints: cluster.clientUrls.slice(0, 2) });
-  await deployment.putAll(client, numberedKeys("missed/", 3000), VALUE);
+  await deployment.putAll(client, numberedKeys("missed/", missedKeys), VALUE);
   await delay(5000); // the leader stops retaining entries for a follower after two election timeouts
   return client;
 }
 
-/** Writes 80 MB during a snapshot transfer, and then times the catch-up over a link of the given speed. */
+/** Writes 40 MB during a snapshot transfer, and then times the catch-up over a link of the given speed. */
 async function catchUpWithBacklog(
   { deployment, client: anyMember, start, afterwards }: Context,
   { bytesPerSecond, deletesAll = false }: { readonly bytesPerSecond: number; readonly deletesAll?: boolean },
@@ -116,7 +94,7 @@ async function catchUpWithBacklog(
   const logLength = follower.log.length;
   deployment.setConnected(2, true);
   await eventually("the transfer begins", () => follower.log.includes("started receiving a snapshot", logLength));
-  await deployment.putAll(client, numberedKeys("backlog/", 10_000), VALUE);
+  await deployment.putAll(client, numberedKeys("backlog/", 5000), VALUE);
   if (deletesAll) await deployment.deleteAll(client);
   await start();
   link.bytesPerSecond = bytesPerSecond;

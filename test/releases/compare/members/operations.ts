@@ -211,6 +211,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     conditions: ["normal"],
     async run({ client, start, recordCost }) {
       const leases = await Promise.all(Array.from({ length: 12 }, () => client.lease(600)));
+      await client.increment("counts/first"); // increments run concurrently once the member is known to support them
       await start();
       const bytesBefore = heapBytes();
       const calls = leases.flatMap((lease) => [
