@@ -7,9 +7,9 @@ import { runProgram } from "../../../test/support/run-program.ts";
 /** Prints the usable bytes, and then the bytes that really fit. */
 const PROGRAM = `
   import { appendFileSync, statSync } from "node:fs";
-  import { usableBytes } from ${JSON.stringify(import.meta.resolve("./free-space.ts"))};
+  import { freeSpace } from ${JSON.stringify(import.meta.resolve("./free-space.ts"))};
   const file = process.argv[1] + "/file";
-  const usable = usableBytes(process.argv[1]);
+  const usable = (await freeSpace(process.argv[1])).usableBytes;
   try {
     for (;;) appendFileSync(file, Buffer.alloc(65536));
   } catch {}

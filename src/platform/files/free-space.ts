@@ -21,26 +21,30 @@ export function freeBytes(directory: string): number {
   return bytesOf(stats.bavail, stats);
 }
 
-/** Like `freeBytes`, but includes the blocks that are reserved for root if this process can use them. */
+/**
+ * Like `freeBytes`, but includes the reserved blocks if this process runs as root. That can be more than root can
+ * write. The callers compare it with cautious estimates, so a lower figure would make them reject work that fits.
+ */
 export function usableBytes(directory: string): number {
-  return usableBytesOf(statfsSync(directory));
+  const stats = statfsSync(directory);
+  const mayUseReserved = process.geteuid?.() === 0 && stats.type !== BTRFS;
+  return bytesOf(mayUseReserved ? stats.bfree : stats.bavail, stats);
 }
 
-/** Returns the results of `freeBytes` and `usableBytes`, without blocking the event loop. */
+/**
+ * Measures the free bytes without blocking the event loop, and those that this process can certainly write. A running
+ * member spends the second figure in full, so it must not be too high.
+ */
 export async function freeSpace(directory: string): Promise<{ freeBytes: number; usableBytes: number }> {
   const stats = await statfs(directory);
-  return { freeBytes: bytesOf(stats.bavail, stats), usableBytes: usableBytesOf(stats) };
+  return { freeBytes: bytesOf(stats.bavail, stats), usableBytes: writableBytesOf(stats) };
 }
 
-function usableBytesOf(stats: StatsFs): number {
-  if (!mayUseReserved(stats)) return bytesOf(stats.bavail, stats);
+function writableBytesOf(stats: StatsFs): number {
+  if (stats.type === BTRFS || !isRootOfHost()) return bytesOf(stats.bavail, stats);
   // This is not limited to the type ext4, because a container's overlay file system reports ext4's figures as its own.
   const internalBlocks = Math.min(INTERNAL_BLOCKS.max, Math.ceil(INTERNAL_BLOCKS.share * stats.blocks));
   return bytesOf(Math.max(stats.bavail, stats.bfree - internalBlocks), stats);
-}
-
-function mayUseReserved({ type }: StatsFs): boolean {
-  return type !== BTRFS && isRootOfHost();
 }
 
 /** In a rootless container, user 0 is an ordinary user of the host, and cannot use the reserved blocks. */
@@ -68,12 +72,10 @@ function bytesOf(blockCount: number, { blocks, bsize, frsize }: StatsFs): number
 
 /**
  * Throws `noSpaceError` unless a task that needs `neededBytes` in total fits into `directory`. `writtenBytes` is the
- * part that the task has already written. The need is a cautious estimate, so root may count ext4's internal blocks
- * here. Subtracting them would reject copies that fit, such as the defragmentation that relieves a low disk.
+ * part that the task has already written.
  */
 export function requireFreeBytes(directory: string, neededBytes: number, { writtenBytes = 0 } = {}): void {
-  const stats = statfsSync(directory);
-  const availableBytes = bytesOf(mayUseReserved(stats) ? stats.bfree : stats.bavail, stats) + writtenBytes;
+  const availableBytes = usableBytes(directory) + writtenBytes;
   if (availableBytes < neededBytes) throw noSpaceError(directory, { neededBytes, availableBytes });
 }
 
