@@ -20,7 +20,7 @@ sys.exit("started in " + os.path.basename(os.getcwd()))
 describe("a student project with a symlink to ./run", { concurrency: true }, () => {
   for (const [name, command] of Object.entries({
     "python3 ./run with a wrapper script": ["python3", "./run"],
-    "./run with a module": ["./run", "--replica", "python3 -m mymod"],
+    "./run with a module": ["./run", "--replica", "python3 -B -m mymod"], // -B: no bytecode cache in the module
   })) {
     test(`${name}: the replicas start, and write only into the run's directory`, async () => {
       const project = makeProject();
