@@ -25,9 +25,8 @@ export const OUTSIDE_GATE = [
   // Slow scenarios of the database and of the course's replica.
   "test/course/replica-in-virtual-time.sim.test.ts",
   "test/cli/{declarative,interruptions,large-recovery,offline-interruptions,unusual-input,without-quorum}.e2e.test.ts",
-  "test/lab/join/last-episodes.sim.test.ts",
   "test/db/replica/{long-commands,memory}.sim.test.ts",
-  "test/embedded/{code-cache,full-volume,hosts,page,restore-time,root,short-runs,small-volume,unattended}.e2e.test.ts",
+  "test/embedded/{code-cache,full-volume,hosts,page,restore-time,root,short-runs,unattended}.e2e.test.ts",
   "test/server/{cluster/{apart,catch-up,late-mounts,slow-link},process/memory-limits}.e2e.test.ts",
   "test/server/storage/{compressed-volume,conversion,full-volume,large-store,low-disk,retained-wal,sqlite-shell}.e2e.test.ts",
 ];
