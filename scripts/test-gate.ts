@@ -8,7 +8,7 @@ export const OUTSIDE_GATE = [
   "test/mutations/{core,members,full,join}.sim.test.ts",
   "test/course/{steps/planted,explain/sound-replica}.sim.test.ts",
   "test/course/{steps/maelstrom,steps/command,planted/diagnosis,explain/planted-mistakes,replicas}.e2e.test.ts",
-  "test/testing/{programs,examples,key-locks,modules,chaos,recipes/recipes}.sim.test.ts",
+  "test/testing/{apps,programs,examples,key-locks,modules,chaos,recipes/recipes}.sim.test.ts",
   // Installations, container images and the manual's procedures.
   "test/{package,installation,db/adapters/load-lmdb}.e2e.test.ts",
   "test/deploy/{image,compose,kubernetes/kubernetes}.deploy.test.ts",
@@ -20,7 +20,7 @@ export const OUTSIDE_GATE = [
   "test/{cli/etcdctl-parity,etcd/{etcd-directory,stopped-member}}.e2e.test.ts",
   // The tools for long runs.
   "test/{bench/{locks,peers},scripts/{compare-releases,fresh-seeds}}.e2e.test.ts",
-  "test/torture/{availability/availability,network/network,soak/soak,year/{year,endurance/endurance}}.e2e.test.ts",
+  "test/torture/{availability/availability,network/network,soak/soak}.e2e.test.ts",
   "test/lab/{campaign/{command,shard-command},explain/any-trace,simulator/replay/replay}.sim.test.ts",
   // Slow scenarios of the database and of the course's replica.
   "test/course/replica-in-virtual-time.sim.test.ts",
