@@ -95,11 +95,13 @@ export interface BootFile {
   write(text: string): void;
 }
 
-/** The free space of a file system. Both sizes are Infinity if it reports no figures. */
+/** The free space of a file system. All sizes are Infinity if it reports no figures. */
 export interface FreeSpace {
   readonly freeBytes: number;
-  /** Also includes the blocks that are reserved for root, if this process may use them. */
+  /** Also includes the blocks that are reserved for root, if this process runs as root. */
   readonly usableBytes: number;
+  /** The part of `usableBytes` that the file system certainly lets this process write. Default: all of it. */
+  readonly writableBytes?: number;
 }
 
 /** A file system whose free space can be measured. */

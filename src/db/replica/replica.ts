@@ -377,20 +377,22 @@ export class Replica {
 
   /**
    * Reports a measurement of the disk. `reportedBytes` is the file system's own figure. `freeBytes` is what remains
-   * after the writes in flight, and limits the log and compactions. `roomBytes` is how much the store may still grow; a
-   * larger write is rejected as if it exceeded the quota. `retainableBytes` limits the segments retained for followers.
+   * after the writes in flight, and limits the log. `roomBytes` is how much the store may still grow; a larger write is
+   * rejected as if it exceeded the quota. `compactionBytes` limits the commits of a compaction, and `retainableBytes`
+   * the segments retained for followers.
    */
   setDiskSpace(space: {
     readonly freeBytes: number;
     readonly roomBytes: number;
     readonly reportedBytes?: number;
+    readonly compactionBytes?: number;
     readonly retainableBytes?: number;
   }): void {
     const { freeBytes, roomBytes, reportedBytes = freeBytes, retainableBytes = retainedBytesMax(freeBytes) } = space;
     this.snapshots.retention.diskBytesMax = retainableBytes;
     this.reportedBytes = reportedBytes;
     this.freeBytes = freeBytes;
-    this.maintenance.setFreeBytes(freeBytes);
+    this.maintenance.setFreeBytes(space.compactionBytes ?? freeBytes);
     this.writes.quota.diskRoomBytes = roomBytes;
   }
 

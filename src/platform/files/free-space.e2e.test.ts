@@ -4,22 +4,22 @@ import { test } from "node:test";
 import { MIB, PrivateVolume, withoutVolumes } from "../../../test/support/private-volume.ts";
 import { runProgram } from "../../../test/support/run-program.ts";
 
-/** Prints the usable bytes, and then the bytes that really fit. */
+/** Prints the writable bytes, and then the bytes that really fit. */
 const PROGRAM = `
   import { appendFileSync, statSync } from "node:fs";
   import { freeSpace } from ${JSON.stringify(import.meta.resolve("./free-space.ts"))};
   const file = process.argv[1] + "/file";
-  const usable = (await freeSpace(process.argv[1])).usableBytes;
+  const writable = (await freeSpace(process.argv[1])).writableBytes;
   try {
     for (;;) appendFileSync(file, Buffer.alloc(65536));
   } catch {}
-  console.log(JSON.stringify([usable, statSync(file).size]));`;
+  console.log(JSON.stringify([writable, statSync(file).size]));`;
 
 const USERS = { root: [], "root in a rootless container": ["setpriv", "--reuid=65534", "unshare", "--map-root-user"] };
 
 for (const [user, prefix] of Object.entries(USERS))
   for (const reservedPercent of [0, 5])
-    test(`${user} can fill the usable bytes of ext4 with ${reservedPercent}% reserved`, {
+    test(`${user} can fill the writable bytes of ext4 with ${reservedPercent}% reserved`, {
       skip: withoutVolumes,
     }, async () => {
       await using volume = await PrivateVolume.create(64, { reservedPercent });
@@ -34,8 +34,8 @@ for (const [user, prefix] of Object.entries(USERS))
         ...node,
       ]);
       assert.equal(stderr, "");
-      const [usable, written] = JSON.parse(stdout);
-      const message = `${usable} bytes were usable, and ${written} fitted`;
-      assert.ok(usable <= written + 65536, message); // the file's metadata needs some blocks
-      assert.ok(usable > written - MIB, message);
+      const [writable, written] = JSON.parse(stdout);
+      const message = `${writable} bytes were writable, and ${written} fitted`;
+      assert.ok(writable <= written + 65536, message); // the file's metadata needs some blocks
+      assert.ok(writable > written - MIB, message);
     });

@@ -26,18 +26,27 @@ export function freeBytes(directory: string): number {
  * write. The callers compare it with cautious estimates, so a lower figure would make them reject work that fits.
  */
 export function usableBytes(directory: string): number {
-  const stats = statfsSync(directory);
-  const mayUseReserved = process.geteuid?.() === 0 && stats.type !== BTRFS;
-  return bytesOf(mayUseReserved ? stats.bfree : stats.bavail, stats);
+  return usableBytesOf(statfsSync(directory));
 }
 
 /**
- * Measures the free bytes without blocking the event loop, and those that this process can certainly write. A running
- * member spends the second figure in full, so it must not be too high.
+ * Returns the results of `freeBytes` and `usableBytes`, without blocking the event loop. `writableBytes` lies between
+ * them, and is what this process can certainly write.
  */
-export async function freeSpace(directory: string): Promise<{ freeBytes: number; usableBytes: number }> {
+export async function freeSpace(
+  directory: string,
+): Promise<{ freeBytes: number; usableBytes: number; writableBytes: number }> {
   const stats = await statfs(directory);
-  return { freeBytes: bytesOf(stats.bavail, stats), usableBytes: writableBytesOf(stats) };
+  return {
+    freeBytes: bytesOf(stats.bavail, stats),
+    usableBytes: usableBytesOf(stats),
+    writableBytes: writableBytesOf(stats),
+  };
+}
+
+function usableBytesOf(stats: StatsFs): number {
+  const mayUseReserved = process.geteuid?.() === 0 && stats.type !== BTRFS;
+  return bytesOf(mayUseReserved ? stats.bfree : stats.bavail, stats);
 }
 
 function writableBytesOf(stats: StatsFs): number {

@@ -1,5 +1,6 @@
 // A member without compaction under pressure keeps its own work from filling the disk.
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { test } from "node:test";
 import { walBytes } from "../../../src/db/adapters/sqlite/wal-file.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -31,7 +32,7 @@ test("a compaction of scattered rows finishes on a disk that another program has
   );
 });
 
-for (const leftMib of [1, 2]) {
+for (const leftMib of [0, 1, 2]) {
   test(`as root on ext4, a compaction finishes with ${leftMib} MiB free`, { skip: withoutVolumes }, async () => {
     await using volume = await PrivateVolume.create(1000);
     await using member = await CheckedMember.start({ volume });
@@ -48,6 +49,18 @@ for (const leftMib of [1, 2]) {
     await member.assertNothingLost();
   });
 }
+
+test("as root on ext4, the next log segment is preallocated with 19 MiB free", { skip: withoutVolumes }, async () => {
+  await using volume = await PrivateVolume.create(1000);
+  await using member = await CheckedMember.start({ volume });
+  volume.fill(19 * MIB);
+  // The next segment is due when half of the first one is used.
+  for (let count = 0; count < 50; count++) {
+    const { header } = await member.client.put("key", Buffer.alloc(200_000));
+    await member.client.compact(header.revision, { physical: true });
+  }
+  await eventually("the segment exists", () => readdirSync(member.layout.wal).includes("spare.new"));
+});
 
 test("as root on ext4, a store that just fits is defragmented with 24 MiB free", { skip: withoutVolumes }, async () => {
   await using volume = await PrivateVolume.create(512);

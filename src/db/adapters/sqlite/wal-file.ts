@@ -8,6 +8,7 @@
 // (writer-program.ts). SQLite treats a WAL without a header as empty, and the next header has new salts, which the old
 // frames do not match. See https://sqlite.org/fileformat2.html#walformat.
 import { appendFileSync, closeSync, openSync, readSync } from "node:fs";
+import { SMALL_COMMIT_BYTES } from "../../mvcc/index.ts";
 import { sizeOf } from "../directories.ts";
 import { isOutOfSpace } from "../out-of-space.ts";
 import { rewriteInPlace } from "./rewrite-in-place.ts";
@@ -15,7 +16,7 @@ import { PAGE_BYTES } from "./schema.ts";
 
 export const WAL_SUFFIX = "-wal";
 /** The size of the file while the WAL is empty. It is enough for a transaction that changes 127 pages. */
-export const KEPT_WAL_BYTES = 1024 * 1024;
+export const KEPT_WAL_BYTES = SMALL_COMMIT_BYTES;
 export const WAL_HEADER_BYTES = 32;
 /** The two values stand for the two byte orders of the checksums. */
 const MAGIC_NUMBERS = [0x377f0682, 0x377f0683];

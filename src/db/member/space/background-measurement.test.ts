@@ -86,6 +86,7 @@ test("a compaction does not rely on a measurement that started before it", async
 
 for (const [name, result] of [
   ["has only root's reserved blocks", { freeBytes: 0, usableBytes: 100 * MIB }],
+  ["has only blocks that not even root can write", { freeBytes: 0, usableBytes: 16 * MIB, writableBytes: 0 }],
   ["stops reporting figures", free(Number.POSITIVE_INFINITY)],
   ["fails the query", Object.assign(new Error("ENOSYS"), { code: "ENOSYS", errno: -38, syscall: "statfs" })],
 ] as const) {

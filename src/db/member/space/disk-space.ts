@@ -12,6 +12,7 @@ import {
   COMMIT_BYTES,
   COMPACTION_FLOOR_BYTES_MIN,
   ROTATION_ROOM_BYTES,
+  SMALL_COMMIT_BYTES,
   WRITE_FLOOR_BYTES,
   WRITE_MARGIN_BYTES,
 } from "../../mvcc/index.ts";
@@ -263,7 +264,8 @@ export class DiskSpace {
     // Unless writes are limited, they continue into root's reserved blocks, so a compaction must be able to follow.
     const availableBytes = this.limitsWrites ? space.freeBytes : space.usableBytes;
     // While a backup reads the store, new pages exist only in SQLite's WAL. Reserve the space for their checkpoint.
-    const freeBytes = Math.max(0, availableBytes - (files.storeFile.checkpointBytes ?? 0));
+    const { checkpointBytes = 0 } = files.storeFile;
+    const freeBytes = Math.max(0, availableBytes - checkpointBytes);
     const disk = { ...files, freeBytes };
     const { roomBytes, guaranteedBytes } = capacityOf(disk, this.parts.member.watchable.store.liveKeys);
     this.roomBytes = roomBytes;
@@ -271,12 +273,19 @@ export class DiskSpace {
     this.used = Number.isFinite(freeBytes) ? usageOf(disk) : 0;
     this.freeBytes = freeBytes - STORE_COPIES * inFlightBytes;
 
+    // Root cannot write all of those blocks. That matters only for deletions and retained segments, which grow to fit
+    // the space. A compaction must still advance in small commits, or the continuing writes would find no free pages.
+    const { writableBytes = availableBytes } = space;
+    const certainBytes = Math.max(0, writableBytes - checkpointBytes - STORE_COPIES * inFlightBytes);
+    const budgetBytes = Math.min(this.freeBytes, certainBytes + SMALL_COMMIT_BYTES);
+
     // Only a single-member cluster limits its writes to what fits on the disk.
     this.parts.replica.setDiskSpace({
       reportedBytes: space.freeBytes,
       freeBytes: this.freeBytes,
+      compactionBytes: budgetBytes,
       roomBytes: this.limitsWrites && this.isAlone ? roomBytes / WRITE_FACTOR : Number.POSITIVE_INFINITY,
-      retainableBytes: this.retention.bytesMax({ freeBytes: this.freeBytes, storeBytes: files.storeFile.bytesInUse }),
+      retainableBytes: this.retention.bytesMax({ freeBytes: budgetBytes, storeBytes: files.storeFile.bytesInUse }),
     });
   }
 }

@@ -293,6 +293,18 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       assert.equal((await client.get("scattered/", { prefix: true })).kvs.length, keys.length); // 36 MB in one response
     },
   },
+  // The store needs no more space, provided that the compactions keep freeing its pages.
+  "overwrites-with-compactions": {
+    only: "server",
+    conditions: ["normal", "briefly-full-disk"],
+    async run({ deployment, client, start }) {
+      await start();
+      for (let round = 0; round < 10; round++) {
+        const revision = await deployment.putAll(client, numberedKeys("overwritten/", 10), `${round}`.repeat(1000));
+        await client.compact(revision, { physical: true });
+      }
+    },
+  },
   ...CATCH_UP_OPERATIONS,
 };
 
