@@ -30,6 +30,7 @@ while True:
     if message["type"] == "elected":
         continue
     if me != LEADER:
+        print("forwarding " + request["key"], flush=True)
         send(LEADER, "forward", request=request)
     elif leader != LEADER:
         send(request["src"], "fail", MID=request["MID"])

@@ -57,10 +57,11 @@ describe("course shell", { concurrency: 4 }, () => {
   }
 
   test("a piped log command shows the replicas' output for the previous command", async () => {
-    const words = [...SHELL, "--replica=./3700kvstore", `--out=${temporaryDirectory()}`];
-    const input = `put a 1\n${"get a\nlog 4\n".repeat(10)}`;
-    const { stdout } = await runKeelson(words, { cwd: ROOT, input, env: { KEELSON_REPLICA_LOG: "-" } });
-    assert.match(stdout, /wants to get a .*\n.* ok \S+ to \S+\n1 \(/);
+    const keys = Array.from({ length: 30 }, (_, number) => `key${number}`);
+    const input = `put a 1\n${keys.map((key) => `get ${key}\nlog 1\n`).join("")}`;
+    const { stdout } = await runKeelson(lateLeader("0"), { cwd: temporaryDirectory(), input });
+    // The follower prints its line a whole round trip before the leader responds.
+    assert.deepEqual(stdout.match(/(?<=forwarding )\w+/g), keys);
   });
 
   for (const [delay, put] of [
