@@ -298,6 +298,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     only: "server",
     conditions: ["normal", "briefly-full-disk"],
     async run({ deployment, client, start }) {
+      await deployment.deleteAll(client); // earlier operations may have used all free pages
       await start();
       for (let round = 0; round < 10; round++) {
         const revision = await deployment.putAll(client, numberedKeys("overwritten/", 10), `${round}`.repeat(1000));
