@@ -94,10 +94,10 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
     run: tableFrom,
   }),
   twice: campaignPart("--system core --twice", { seeds: 100, minutes: 0.5 }),
-  core: campaignPart("--system core", { seeds: 20_000, minutes: 10 }),
-  join: campaignPart("--system join", { seeds: 2800, minutes: 10 }),
-  full: campaignPart("--system full", { seeds: 2000, minutes: 10 }),
-  members: campaignPart("--system members", { seeds: 5500, minutes: 10 }),
+  core: campaignPart("--system core", { seeds: 34_000, minutes: 10 }),
+  join: campaignPart("--system join", { seeds: 4500, minutes: 10 }),
+  full: campaignPart("--system full", { seeds: 3700, minutes: 10 }),
+  members: campaignPart("--system members", { seeds: 9000, minutes: 10 }),
 };
 
 /** Creates a torture test part. It fails without network namespaces, instead of falling back to loopback. */
