@@ -154,7 +154,10 @@ export class Incidents {
     return true;
   }
 
-  /** Snapshots the volume, and rolls it back once the leader has seen the member acknowledge newer entries. */
+  /**
+   * Snapshots the volume, and rolls it back once the member has acknowledged newer entries. They must be committed,
+   * because a leader that crashes before its own sync would otherwise leave no voter with a newer log.
+   */
   #scheduleRollback(victim: JoinMachine): boolean {
     const { directory, member } = victim;
     const { identity } = directory;
@@ -164,7 +167,8 @@ export class Incidents {
       if (victim.directory !== directory || directory.identity !== identity) return;
       const replica = this.#stage.leaderOf()?.member?.replicated.replica;
       const matchIndex = replica?.raftStatus().progress.get(nodeIdOf(identity.memberId))?.matchIndex ?? 0;
-      const isPossible = matchIndex > lastIndex && this.#readyVoters().includes(victim) && this.#tools.canSpare(victim);
+      const losesEntries = Math.min(matchIndex, replica?.raftStatus().commitIndex ?? 0) > lastIndex;
+      const isPossible = losesEntries && this.#readyVoters().includes(victim) && this.#tools.canSpare(victim);
       if (replica === undefined || !isPossible) return this.#tools.after(RETRY_MS, restore);
       this.#stage.counts["volumes rolled back"]++;
       this.#tools.crash(victim, "an older volume");

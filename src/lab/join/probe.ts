@@ -161,11 +161,14 @@ export class StartProbe {
       message.type === "AppendEntries" || // the only voter of its old configuration needs no vote
       message.type === "InstallSnapshotResponse" ||
       (message.type === "RequestVoteResponse" && message.voteGranted);
+    // A member that receives the leadership has followed a leader, possibly within the same turn.
+    const startsOwnElection = (message: PeerMessage): boolean =>
+      message.type === "RequestVote" && !message.leadershipTransfer;
     let unanimousUntilMs = this.#incarnation.now() + UNANIMOUS_MS;
     const send = (messages: readonly PeerMessage[]): void => {
       if (this.#incarnation.isDead) return;
       if (this.#machine.server?.member?.replicated.replica.leader !== undefined) unanimousUntilMs = 0;
-      if (this.#incarnation.now() < unanimousUntilMs && messages.some(({ type }) => type === "RequestVote"))
+      if (this.#incarnation.now() < unanimousUntilMs && messages.some(startsOwnElection))
         return this.#incarnation.fail(
           new RuleBroken(
             "ghost",

@@ -11,6 +11,10 @@ import type { Actor } from "./actor.ts";
 const OPTIONS = { ttlSeconds: 2.5 };
 /** The delayed request must arrive after the next lock is acquired, and before that lock is released. */
 const DELAY_MS = { request: 200, lockHeld: 400 };
+/** Usually enough for the contenders to react to a change of the queue. */
+const SETTLE_MS = 150;
+/** Two handovers take several commits, so slow disk syncs can require this many times `SETTLE_MS`. */
+const HANDOVER_WAITS_MAX = 4;
 
 /** Acquires two private locks in succession. Rejects as soon as any call fails. */
 export async function lockInBurst(actor: Actor): Promise<void> {
@@ -52,7 +56,7 @@ async function checkSuccessor(
 export async function disturbQueue(actor: Actor): Promise<void> {
   const { stage, client, random } = actor;
   const name = `${ownPrefix(actor)}queue`;
-  const settle = () => stage.run.sleep(150);
+  const settle = () => stage.run.sleep(SETTLE_MS);
   const victim = random.pick(["holder", "waiter"] as const);
   const remove = (key: string) => (random.chance(0.5) ? client.delete(key) : client.put(key, "without its lease"));
   const holder = await client.lock(name, OPTIONS);
@@ -69,7 +73,10 @@ export async function disturbQueue(actor: Actor): Promise<void> {
   waits.push(wait("second"));
   await settle();
   await (victim === "holder" ? remove(holder.key) : client.delete(first?.key ?? name));
-  await settle();
+  for (let count = 0; count < HANDOVER_WAITS_MAX; count++) {
+    await settle();
+    if (victim === "waiter" || served.length === waits.length) break;
+  }
   stage.expectEqual("whether a holder has noticed its loss", holder.lost.aborted, victim === "holder");
   stage.expectEqual("the waiters served before a release", served.join(), victim === "holder" ? "first,second" : "");
   await holder.release();

@@ -17,6 +17,8 @@ const PUT_BYTES_MAX = 200;
 const SMALL_LOG_WRITES = 50;
 /** The time between writes, in election timeouts. With the smallest limits, a follower replicates twice as fast. */
 const WRITE_INTERVAL = 0.2;
+/** After this many election timeouts, a leader knows that a follower is down, even if its clock is slow. */
+const SILENCE_TIMEOUTS = 2;
 /** Each of the two phases, falling behind and catching up, may last for this many writes. */
 const WRITES_MAX = 1000;
 
@@ -57,6 +59,9 @@ export function checkCatchUp(
   const hasSmallLog = logWrites < SMALL_LOG_WRITES;
   const transferWrites = Math.max(snapshotCount + keepEntries, hasSmallLog ? logWrites : 0);
   const storeBytesMin = hasSmallLog ? transferWrites * PUT_BYTES_MAX : 0;
+  // A small log overflows before the leader notices the crash. A transfer would then start at once, and the writes of
+  // the whole outage would count towards the backlog.
+  if (hasSmallLog) world.run(SILENCE_TIMEOUTS * electionMs(settings));
   const needsSnapshot = writeUntil(() => node.firstIndex > lastIndex + 1 && store.sizeBytes >= storeBytesMin);
   world.restoreAll();
   if (!needsSnapshot) return;
