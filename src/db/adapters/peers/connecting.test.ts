@@ -32,7 +32,9 @@ test("the connection error for a host with several addresses includes the reason
   // Both reach this machine. A Mac has no other address in 127.0.0.0/8.
   const addresses = ["127.0.0.1", "0.0.0.0"].map((address) => ({ address, family: 4 }));
   const lookup: net.LookupFunction = (_host, _options, done) => done(null, addresses);
-  const [error] = await once(net.connect({ host: "m.test", port: 1, lookup }), "error");
+  // By default, Node gives up on the first address so soon that a busy machine reports ETIMEDOUT.
+  const socket = net.connect({ host: "m.test", port: 1, lookup, autoSelectFamilyAttemptTimeout: 60_000 });
+  const [error] = await once(socket, "error");
   assert.equal(describeSocketError(error), "connect ECONNREFUSED 127.0.0.1:1; connect ECONNREFUSED 0.0.0.0:1");
   assert.equal(isConnectionRefused(error), true);
 });
