@@ -87,8 +87,11 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     async run({ deployment, client, start }) {
       await start();
       await using resources = new AsyncDisposableStack();
-      const clients = Array.from({ length: 200 }, () => resources.use(deployment.connect()));
-      await Promise.all(clients.map((each) => each.getKey("initial/0")));
+      // The links between the members pass through this process, so a burst of TLS handshakes would cause elections.
+      for (let connected = 0; connected < 200; connected += 5) {
+        const clients = Array.from({ length: 5 }, () => resources.use(deployment.connect()));
+        await Promise.all(clients.map((each) => each.getKey("initial/0")));
+      }
       const keys = numberedKeys("streams/", 3000);
       const watchers = keys.map((key) => resources.use(client.watch(key)));
       await Promise.all(watchers.map((watcher) => watcher.ready()));
