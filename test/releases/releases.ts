@@ -15,6 +15,7 @@ export const RELEASES = [
   "a7c46200",
   "6a7e1b27",
   "aed5dd1e",
+  "678e37df",
 ] as const;
 
 export type Release = (typeof RELEASES)[number];
@@ -29,6 +30,7 @@ export const CLUSTER_VERSIONS: Readonly<Record<Release, number>> = {
   a7c46200: 6,
   "6a7e1b27": 7,
   aed5dd1e: 7,
+  "678e37df": 7,
 };
 
 export const FIXTURES = path.join(ROOT, "test", "fixtures", "releases");

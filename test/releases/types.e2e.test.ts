@@ -44,6 +44,7 @@ const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
   a7c46200: [],
   "6a7e1b27": [],
   aed5dd1e: [],
+  "678e37df": [],
 };
 
 const today = declarationsOf(ROOT);
