@@ -1,13 +1,23 @@
 import assert from "node:assert/strict";
-import { chmodSync } from "node:fs";
+import { chmodSync, copyFileSync } from "node:fs";
+import path from "node:path";
 import { test } from "node:test";
 import { MIB, PrivateVolume, withoutVolumes } from "../../../test/support/private-volume.ts";
 import { runProgram } from "../../../test/support/run-program.ts";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
+
+// Another user may be unable to read the checkout, for example in /root, so the program runs from copies.
+const copies = temporaryDirectory();
+const NODE = path.join(copies, "node");
+const MODULE = path.join(copies, "free-space.mts");
+copyFileSync(process.execPath, NODE);
+copyFileSync(new URL("./free-space.ts", import.meta.url), MODULE);
+for (const file of [copies, NODE, MODULE]) chmodSync(file, 0o755);
 
 /** Prints the writable bytes, and then the bytes that really fit. */
 const PROGRAM = `
   import { appendFileSync, statSync } from "node:fs";
-  import { freeSpace } from ${JSON.stringify(import.meta.resolve("./free-space.ts"))};
+  import { freeSpace } from ${JSON.stringify(MODULE)};
   const file = process.argv[1] + "/file";
   const writable = (await freeSpace(process.argv[1])).writableBytes;
   try {
@@ -24,7 +34,7 @@ for (const [user, prefix] of Object.entries(USERS))
     }, async () => {
       await using volume = await PrivateVolume.create(64, { reservedPercent });
       chmodSync(volume.hostPath(volume.directory), 0o777);
-      const node = [process.execPath, "--input-type=module", "-e", PROGRAM, "."];
+      const node = [NODE, "--input-type=module", "-e", PROGRAM, "."];
       const { stdout, stderr } = await runProgram("env", [
         ...volume.prefix,
         "env",
