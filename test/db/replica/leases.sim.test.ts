@@ -72,6 +72,22 @@ test("a lease that expires during a CORRUPT alarm is revoked when the alarm is d
   assert.equal(leaderOf(cluster), leader);
 });
 
+test("a lease lasts although a revocation of its id was rejected during a CORRUPT alarm, before the grant", () => {
+  const cluster = started();
+  const leader = leaderOf(cluster);
+  const alarm = { type: "alarm", alarm: { memberId: 1n, type: "corrupt" } } as const;
+  resultOf(cluster.propose(leader, { ...alarm, action: "activate" }));
+  assert.deepEqual(resultOf(cluster.propose(leader, { type: "lease-revoke", id: 5n })), { refused: "corrupt" });
+  // These commands are applied together, so the leader has no tick between the end of the alarm and the grant.
+  leader.turn((replica, now) => {
+    replica.propose({ ...alarm, action: "deactivate" }, now);
+    replica.propose({ type: "lease-grant", id: 5n, ttlSeconds: 600 }, now);
+    replica.propose(put("lock", "mine", 5n), now);
+  });
+  cluster.run(5000);
+  assert.equal(valueAt(leader, "lock"), "mine");
+});
+
 test("after a long process pause, each lease gets a grace period for one renewal", () => {
   const cluster = started({ voters: 1 });
   const host = leaderOf(cluster);

@@ -151,9 +151,7 @@ export class LeaderLeases {
   applied(command: MemberCommand, result: MemberCommandResult, now: number): void {
     if (this.clock === undefined) return;
     if ("refused" in result) {
-      // An expired lease has no deadline any more, so it would never be revoked again unless it is remembered here.
-      const isExpired = command.type === "lease-revoke" && this.expiries?.expiryOf(command.id) === undefined;
-      if (isExpired && result.refused === "corrupt") this.refused.push(command.id);
+      if (command.type === "lease-revoke" && result.refused === "corrupt") this.rememberIfExpired(command.id);
       return;
     }
     if (result.type === "lease-expire") this.actions.observer.leaseExpired?.(result.expired);
@@ -186,6 +184,15 @@ export class LeaderLeases {
           if (remainingSeconds > 0) this.inCheckpoint.delete(id);
         }
     }
+  }
+
+  /**
+   * An expired lease has no deadline any more, so it would never be revoked again unless it is remembered. A lease that
+   * does not exist has no deadline either, but must not be remembered: a client may grant its id after the alarm.
+   */
+  private rememberIfExpired(id: LeaseId): void {
+    const lease = this.actions.store().lease(id);
+    if (lease !== undefined && this.expiryOf(lease) === undefined) this.refused.push(id);
   }
 
   /** Returns a lease's TTL, raised to the minimum for ordinary leases. */
