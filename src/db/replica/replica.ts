@@ -487,7 +487,10 @@ export class Replica {
     this.alarmListener = listener;
   }
 
-  /** Commits the store and flushes the log, before a clean shutdown. Perform the effects that follow. */
+  /**
+   * Commits the store and flushes the log, for example before a defragmentation or a clean shutdown. Perform the
+   * effects that follow.
+   */
   flush(now: number): void {
     this.now = now;
     while (this.applier.isBusy) this.applier.proceed();

@@ -42,13 +42,20 @@ export interface WalState {
   readonly skippedSegments: number;
 }
 
+/** See WalOptions. */
+interface RecoveryOptions {
+  readonly identity: Identity;
+  readonly segmentBytes: number;
+  readonly restoresPadding: boolean;
+}
+
 /**
  * Reads the log, and yields after each segment. If there is no log yet, returns only the synced mark, if any. Throws
  * the same errors as Wal.open.
  */
 export function* recoveringLog(
   disk: DiskReader,
-  { identity, segmentBytes }: { readonly identity: Identity; readonly segmentBytes: number },
+  { identity, segmentBytes, restoresPadding }: RecoveryOptions,
 ): Steps<WalState | { readonly mark: SyncedMark | undefined }> {
   const names = disk.list();
   const numbers = names
@@ -80,7 +87,9 @@ export function* recoveringLog(
   // `end.sequence - 1` is the last intact record. Records beyond the mark may exist only in the page cache, so they
   // need rewriting even if none is torn.
   const isClean = tornBytes === 0 && mark.sequence === end.sequence - 1;
-  const rewritten = isClean ? [] : rewriteSegment(segmentName(last), { bytes: lastBytes, end: end.at, segmentBytes });
+  const needsPadding = restoresPadding && lastBytes.length < segmentBytes;
+  const rewritten =
+    isClean && !needsPadding ? [] : rewriteSegment(segmentName(last), { bytes: lastBytes, end: end.at, segmentBytes });
   // The rewrite may reuse and rename a leftover temporary file, which cleanUp must then not try to remove.
   const reused = rewritten.filter((step) => step.type === "create").map((step) => step.name);
   const remaining = names.filter((name) => !reused.includes(name) && !skipped.includes(name));

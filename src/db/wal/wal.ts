@@ -40,6 +40,11 @@ export interface WalOptions {
   readonly nonce: number;
   /** The preallocated size of a segment. A batch that exceeds it gets a larger segment. Default: 16 MiB. */
   readonly segmentBytes?: number;
+  /**
+   * Whether to rewrite a last segment that is shorter than `segmentBytes` even if it needs no repair. Appends to a file
+   * that is not preallocated are slower, and can fail for lack of space. Default: false.
+   */
+  readonly restoresPadding?: boolean;
 }
 
 /**
@@ -154,7 +159,7 @@ export class Wal {
 
   /** Like `open`, but yields after each segment, so that the caller can do other work in between. */
   static *opening(disk: DiskReader, options: WalOptions): Steps<OpenedWal> {
-    const settings = { segmentBytes: DEFAULT_SEGMENT_BYTES, ...options };
+    const settings = { segmentBytes: DEFAULT_SEGMENT_BYTES, restoresPadding: false, ...options };
     const past = yield* recoveringLog(disk, settings);
     const hasLog = "end" in past;
     const state = hasLog ? past : createLog(past.mark, { ...settings, names: disk.list() });
@@ -320,6 +325,15 @@ export class Wal {
   }
 
   /**
+   * Returns the background work that raises the synced mark to the last completed append, or undefined if the mark is
+   * already there. No other background work may be in flight.
+   */
+  raiseMark(): Work | undefined {
+    if (this.mark.sequence >= this.syncedSequence) return undefined;
+    return this.backgroundWork(this.mark.raise(this.syncedSequence), () => undefined);
+  }
+
+  /**
    * Records a disk failure, and returns the error to stop with. All further writes are rejected, because it is no
    * longer known what is durable.
    */
@@ -466,11 +480,6 @@ export class Wal {
       this.spare = optional.isSkipped ? "skipped" : "ready";
     });
     return { ...work, optional };
-  }
-
-  private raiseMark(): Work | undefined {
-    if (this.mark.sequence >= this.syncedSequence) return undefined;
-    return this.backgroundWork(this.mark.raise(this.syncedSequence), () => undefined);
   }
 }
 

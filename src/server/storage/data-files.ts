@@ -53,6 +53,8 @@ export interface StorageAdapters {
   ): MemberStorage["engines"] & { close(): Promise<void> };
   /** Returns the file system of the log if the store is on another one. Both directories must exist. */
   separateLogVolume?(layout: Pick<DataLayout, "wal" | "store">): MemberStorage["logVolume"];
+  /** Whether the directory's file system has at least RESERVE_BYTES free. */
+  hasReserve?(directory: string): boolean;
   /** Throws StorageError if the directory has too little free space to run a member. */
   requireFreeSpace(directory: string): void;
   /** Replaces a small file atomically and durably, without blocking the event loop. */
@@ -105,6 +107,8 @@ export async function openDataFiles(
       identity: { clusterId, memberId },
       nonce,
       ...(segmentBytes !== undefined && { segmentBytes }),
+      // A startup on a nearly full disk may have left a short segment (reclaim-space.ts).
+      restoresPadding: adapters.hasReserve?.(layout.wal) ?? false,
     }),
   );
   if (recovered.created && identity.logCreated)

@@ -2,6 +2,7 @@
 import { statSync } from "node:fs";
 import { DiskShell, EngineDirectory, NodeDisk, OpenViews, replaceFile } from "../../db/adapters/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
+import { RESERVE_BYTES } from "../../db/mvcc/index.ts";
 import { isEngineName } from "../../db/replica/index.ts";
 import { freeBytes, freeSpace } from "../../platform/files/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
@@ -35,6 +36,7 @@ export function nodeStorage(onCommit: (seconds: number) => void, log: Pick<Event
       if (statSync(wal).dev === statSync(store).dev) return undefined;
       return { freeBytes: () => freeBytes(wal), freeSpace: () => freeSpace(wal) };
     },
+    hasReserve: (directory) => freeBytes(directory) >= RESERVE_BYTES,
     requireFreeSpace,
     replaceFile,
   };

@@ -94,7 +94,8 @@ async function trim(
     recoveringStore({ recovered, engines, firstMembers: identity.firstMembers, capacityBytes }),
   );
   engines.removeOldGenerations(opened.engine);
-  if (isTight) truncatePadding(layout.wal, wal, repairs);
+  // Free the unused end of the last segment. Even after a clean shutdown, trimming appends to it, so startup copies it.
+  if (isTight) truncateSync(path.join(layout.wal, wal.tail.name), wal.tail.bytes);
   const doesCopyFit = !isTight || freeBytes(layout.wal) >= wal.tail.bytes + SEGMENT_COPY_FLOOR_BYTES;
   await disk.perform(doesCopyFit ? repairs : withoutCopy(repairs, wal.tail.name));
   for (const work of trimmingLog(nodeIdOf(identity.memberId), wal, opened)) await disk.perform(work);
@@ -109,15 +110,9 @@ async function trim(
   return { neededBytes: checkpointBytes + growthBytes + walBytes, storeBytes: bytesOnDisk };
 }
 
-/** Frees the unused end of the last segment, if its copy or the deletion of older segments needs that space. */
-function truncatePadding(directory: string, { tail }: Wal, repairs: Work): void {
-  const isCopied = [...repairs.operations].some((each) => each.type === "rename" && each.to === tail.name);
-  if (isCopied || !tail.isOnlySegment) truncateSync(path.join(directory, tail.name), tail.bytes);
-}
-
 /**
  * Changes the repairs to overwrite `segment` with its own content, instead of copying it. That also forces every page
- * to the disk. `truncatePadding` must have removed the torn tail.
+ * to the disk. The torn tail must already have been truncated.
  */
 function withoutCopy(repairs: Work, segment: string): Work {
   const copy = `${segment}.new`;

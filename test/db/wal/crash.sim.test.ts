@@ -28,7 +28,13 @@ test("the WAL loses no acknowledged write in a crash between any two disk operat
     },
   });
   walRun.open();
-  for (let step = 0; step < 200; step++) walRun.step();
+  for (let step = 1; step <= 200; step++) {
+    walRun.step();
+    if (step % 20 !== 0) continue;
+    walRun.close();
+    openOn(walRun.disk.crashed("nothing", new Prng(SEED)), ({ type }) => assert.notEqual(type, "create", REPLAY));
+    walRun.open();
+  }
   assert(counts.boundaries > 500, `only ${counts.boundaries} boundaries`);
   assert(counts.torn > 100 && counts.snapshots > 1000 && counts.again > 1000, JSON.stringify(counts));
 });

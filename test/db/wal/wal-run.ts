@@ -89,12 +89,13 @@ export class WalRun {
   close(): void {
     this.#append(this.wal.append([], { flush: true }), undefined);
     for (
-      let work = this.wal.background({ isMarkDue: true });
+      let work = this.wal.background({ isMarkDue: false });
       work !== undefined;
-      work = this.wal.background({ isMarkDue: true })
+      work = this.wal.background({ isMarkDue: false })
     ) {
       this.#perform(work);
     }
+    this.#perform(this.wal.raiseMark());
   }
 
   #append(work: Work | undefined, installed: Snapshot | undefined): void {

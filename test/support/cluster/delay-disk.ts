@@ -16,14 +16,18 @@ export function delayDisk(member: Traced, ms: number): Promise<AsyncDisposable> 
   return attach(member, ["-o/dev/null", `-etrace=${CALLS}`, `-einject=${CALLS}:delay_enter=${ms}ms`]);
 }
 
-/** Fails these system `calls` on the `files` with EIO. Each attempt is a line of `traceFile`, with its path in `<>`. */
+interface DiskFailure {
+  readonly calls: string;
+  readonly files: readonly string[];
+  /** Each attempt is a line of this file, with its path in `<>`. */
+  readonly traceFile: string;
+  readonly code?: "EIO" | "ENOSPC";
+}
+
+/** Fails these system `calls` on the `files`, by default with EIO. */
 export function failDisk(
   member: Traced,
-  {
-    calls,
-    files,
-    traceFile,
-  }: { readonly calls: string; readonly files: readonly string[]; readonly traceFile: string },
+  { calls, files, traceFile, code = "EIO" }: DiskFailure,
 ): Promise<AsyncDisposable> {
   return attach(member, [
     `-o${traceFile}`,
@@ -31,7 +35,7 @@ export function failDisk(
     "-s0",
     ...files.map((file) => `-P${file}`),
     `-etrace=${calls}`,
-    `-einject=${calls}:error=EIO`,
+    `-einject=${calls}:error=${code}`,
   ]);
 }
 
