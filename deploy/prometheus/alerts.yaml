@@ -115,15 +115,32 @@ groups:
             Check the load on the CPUs and the network. If this latency is normal for your network, raise
             --heartbeat-interval and --election-timeout on all members.
 
+      # A restore can lower the revision of all members, but the comparison then holds for only five minutes.
+      - alert: KeelsonMemberBehind
+        expr: |
+          etcd_debugging_mvcc_current_revision{job=~".*keelson.*"}
+          < on (job, namespace) group_left ()
+          max by (job, namespace) (etcd_debugging_mvcc_current_revision{job=~".*keelson.*"} offset 5m)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has been more than 5 minutes behind another member for 15 minutes."
+          description: >-
+            The cluster may tolerate one failure less until this member has caught up. If the gap in
+            etcd_debugging_mvcc_current_revision is growing, give the member a faster link or disk, or reduce the write rate.
+            Also search its log for "cannot catch up". A long catch-up triggers this alert even if it succeeds, and so do two
+            clusters that share a job and a namespace. See docs/operate/membership.md#catching-up-under-heavy-write-load.
+
       - alert: KeelsonCatchUpOverrun
         expr: increase(keelson_catch_up_overruns_total{job=~".*keelson.*"}[30m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "A follower of {{ $labels.instance }} needs another snapshot, because the writes during its catch-up exceeded the log's {{ $labels.limit }} limit."
           description: >-
-            With the limit "store", the backlog outgrew the database, so the follower's link or disk is slower than the
-            writes. Make it faster, or reduce the write rate until the follower has caught up. With "disk", free up space on
-            the leader or enlarge its volume. With "size" or "memory", finish upgrading the cluster. See
+            With the limit "store", the backlog outgrew the database. Give the follower a faster link or disk, or reduce the
+            write rate until it has caught up. A slow follower may never reach this limit, because writes also enlarge the
+            database until its history is compacted; KeelsonMemberBehind reports such a follower. With "disk", free up space
+            on the leader or enlarge its volume. With "size" or "memory", finish upgrading the cluster. See
             docs/operate/membership.md#catching-up-under-heavy-write-load.
 
       - alert: KeelsonQuotaAlmostFull

@@ -255,6 +255,45 @@ tests:
             exp_annotations:
               summary: "The certificate in a.crt on a expires in less than 14 days."
 
+  - name: KeelsonMemberBehind fires for a member that applies half of the writes, but not for one that lags by 3 minutes
+    interval: 1m
+    input_series:
+      - series: 'etcd_debugging_mvcc_current_revision{job="keelson", instance="a"}'
+        values: 1000+100x40
+      - series: 'etcd_debugging_mvcc_current_revision{job="keelson", instance="b"}'
+        values: 700+100x40
+      - series: 'etcd_debugging_mvcc_current_revision{job="keelson", instance="c"}'
+        values: 1000+50x40
+    alert_rule_test:
+      - { alertname: KeelsonMemberBehind, eval_time: 25m, exp_alerts: [] }
+      - alertname: KeelsonMemberBehind
+        eval_time: 26m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: c, severity: warning }
+            exp_annotations:
+              summary: "c has been more than 5 minutes behind another member for 15 minutes."
+
+  - name: KeelsonMemberBehind ignores an idle cluster, a restore, and the clusters of other jobs and namespaces
+    interval: 1m
+    input_series:
+      - series: 'etcd_debugging_mvcc_current_revision{job="keelson", namespace="idle", instance="a"}'
+        values: 5x40
+      - series: 'etcd_debugging_mvcc_current_revision{job="keelson", namespace="idle", instance="b"}'
+        values: 5x40
+      - series: 'etcd_debugging_mvcc_current_revision{job="keelson", namespace="restored", instance="a"}'
+        values: 9000x9 100+10x30
+      - series: 'etcd_debugging_mvcc_current_revision{job="keelson", namespace="restored", instance="lost"}'
+        values: 9000x9
+      - series: 'etcd_debugging_mvcc_current_revision{job="keelson-busy", namespace="idle", instance="a"}'
+        values: 1000+100x40
+      - series: 'etcd_debugging_mvcc_current_revision{job="keelson", instance="a"}'
+        values: 1000+100x40
+    alert_rule_test:
+      - { alertname: KeelsonMemberBehind, eval_time: 15m, exp_alerts: [] }
+      - { alertname: KeelsonMemberBehind, eval_time: 19m, exp_alerts: [] }
+      - { alertname: KeelsonMemberBehind, eval_time: 26m, exp_alerts: [] }
+      - { alertname: KeelsonMemberBehind, eval_time: 40m, exp_alerts: [] }
+
   - name: a catch-up overrun fires for half an hour
     interval: 1m
     input_series:
