@@ -2,8 +2,9 @@
 // suits a network without delay.
 //
 // Elections wait for the usual round trip, which ignores messages that were held back: waiting for those would delay
-// every failover. A retry follows the shortest round trip, because it can overtake such a message. A rule that judges a
-// response as late uses the upper quartile.
+// every failover. A leader's trust in a confirmation must end before an election can succeed, so it follows the same
+// estimate. A retry follows the shortest round trip, because it can overtake such a message. The rule that judges a put
+// as slow uses the upper quartile.
 import type { RoundTrip } from "./round-trip.ts";
 import type { ReplicaSettings } from "./settings.ts";
 
@@ -67,12 +68,13 @@ export class Timeouts {
   /**
    * How long a leader assumes that it has no successor after a majority followed it: its lease, plus a round trip. A
    * successor needs three round trips after the lease to be elected and to commit, so it is unlikely to have responded
-   * to a client by then.
+   * to a client by then. This must use the estimate of `electionDelayMs`: when a slow network recovers, the upper
+   * quartile falls later, and a successor would be elected in between.
    */
   get inTouchMs(): number {
     const { leaseTicks, tickMs, clockDriftMax } = this.#settings.raft;
     const leaseMs = leaseTicks * tickMs * (1 - clockDriftMax);
-    return leaseMs + this.#roundTrip.upperQuartileMs;
+    return leaseMs + this.#roundTrip.usualMs;
   }
 
   /** A put that takes longer to commit suggests that a message was lost. */
