@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { gunzipSync } from "node:zlib";
 import { escapeXml } from "../../src/course/report/junit.ts";
 import { claimRunDirectory } from "../../src/course/runner/processes/run-directory.ts";
 import { eventually } from "../support/eventually.ts";
@@ -13,6 +14,7 @@ import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { configText, faulty, untilGone } from "./runs.ts";
 
 const KEELSON = fileURLToPath(new URL("../../bin/keelson", import.meta.url));
+const OWN_REPLICA = fileURLToPath(new URL("../../3700kvstore", import.meta.url));
 const TEXT_FILE = fileURLToPath(import.meta.url);
 const directory = temporaryDirectory();
 const config = path.join(directory, "short.json");
@@ -181,6 +183,32 @@ test("Ctrl-C kills all replicas, even those that ignore SIGTERM", async () => {
   assert.equal(signal, "SIGINT");
   for (const pid of pids) await untilGone(pid);
 });
+
+for (const traceName of ["trace.jsonl", "trace.jsonl.gz"]) {
+  test(`an interrupted run keeps its ${traceName}, which course log and trace why can read`, async () => {
+    const out = path.join(directory, `interrupted-${traceName}`);
+    const runDirectory = path.join(out, "quiet-1");
+    // The clients never start, so the trace grows slowly.
+    const quiet = path.join(directory, "quiet.json");
+    writeFileSync(quiet, configText({ start_wait: 600 }));
+    const traceFile = path.join(directory, traceName);
+    const child = start([quiet, `--replica=${OWN_REPLICA}`, "--seed=1", `--out=${out}`, `--trace=${traceFile}`]);
+    try {
+      const written = await eventually("the trace has the election", () => {
+        const bytes = traceName.endsWith(".gz") ? gunzipSync(readFileSync(traceFile)) : readFileSync(traceFile);
+        return bytes.includes('"role":"leader"') && bytes;
+      });
+      assert.ok(written.length < 100_000, "the trace was written only because its buffer was full");
+    } finally {
+      child.kill("SIGINT");
+      await once(child, "exit");
+    }
+    const log = await run(["log", runDirectory]);
+    assert.match(log.stdout, /leader/, log.stderr);
+    const why = spawnSync(KEELSON, ["trace", "why", runDirectory], { encoding: "utf8" });
+    assert.match(why.stdout, /the trace has no verdict/, why.stderr);
+  });
+}
 
 test("killing the runner with SIGKILL leaves no orphaned replicas", async () => {
   const out = path.join(directory, "killed");

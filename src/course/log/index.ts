@@ -11,6 +11,7 @@ export {
 } from "./log-line.ts";
 export type { OutputLimits } from "./output-limiter.ts";
 export {
+  FLUSH_INTERVAL_MS,
   GZIPPED_TRACE_FILE,
   LOG_FILE,
   type OutputChunk,

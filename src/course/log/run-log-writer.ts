@@ -40,7 +40,7 @@ export interface PrintedLine {
 export const REPLICA_LOG = /^(?:[0-9A-F]{4}|n[0-4])\.log$/;
 
 /** Lines wait in memory for at most this long. */
-const FLUSH_INTERVAL_MS = 200;
+export const FLUSH_INTERVAL_MS = 200;
 const FLUSH_CHARACTERS = 64 * 1024;
 
 /**

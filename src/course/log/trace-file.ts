@@ -54,27 +54,8 @@ export class TraceFile {
     return this.#writer.write(event);
   }
 
-  /** Writes the buffered events and the index, and closes the file. Do not write afterwards. */
-  close(): void {
-    this.#flush();
-    const { lastAt: at, eventCount: events } = this.#writer;
-    const index: TraceIndex = { type: "index", at, events, keyframes: this.#keyframeOffsets };
-    this.#appendLine(JSON.stringify(index), undefined);
-    this.#flush();
-    closeSync(this.#descriptor);
-  }
-
-  #appendLine(line: string, keyframe: Keyframe | undefined): void {
-    if (keyframe !== undefined) {
-      this.#flush();
-      this.#keyframeOffsets.push({ at: keyframe.at, events: keyframe.events, offset: this.#written });
-    }
-    this.#pending.push(line);
-    this.#pendingCharacters += line.length;
-    if (this.#pendingCharacters >= CHUNK_CHARACTERS) this.#flush();
-  }
-
-  #flush(): void {
+  /** Writes the buffered events. The file can then be read up to here, even if it is never closed. */
+  flush(): void {
     if (this.#pending.length === 0) return;
     const text = `${this.#pending.join("\n")}\n`;
     this.#pending = [];
@@ -87,5 +68,25 @@ export class TraceFile {
     } catch (error) {
       this.#failure = `${this.#path}: ${messageOf(error)}`;
     }
+  }
+
+  /** Writes the buffered events and the index, and closes the file. Do not write afterwards. */
+  close(): void {
+    this.flush();
+    const { lastAt: at, eventCount: events } = this.#writer;
+    const index: TraceIndex = { type: "index", at, events, keyframes: this.#keyframeOffsets };
+    this.#appendLine(JSON.stringify(index), undefined);
+    this.flush();
+    closeSync(this.#descriptor);
+  }
+
+  #appendLine(line: string, keyframe: Keyframe | undefined): void {
+    if (keyframe !== undefined) {
+      this.flush();
+      this.#keyframeOffsets.push({ at: keyframe.at, events: keyframe.events, offset: this.#written });
+    }
+    this.#pending.push(line);
+    this.#pendingCharacters += line.length;
+    if (this.#pendingCharacters >= CHUNK_CHARACTERS) this.flush();
   }
 }

@@ -5,6 +5,7 @@ import path from "node:path";
 import { verdictText } from "../../../lab/analysis/index.ts";
 import { type JsonValue, parseReplicaLine, type TraceEvent, type VerdictEvent } from "../../../lab/trace/index.ts";
 import {
+  FLUSH_INTERVAL_MS,
   GZIPPED_TRACE_FILE,
   type LogRole,
   logEventOf,
@@ -27,6 +28,8 @@ const PLAIN_DEPTH_MAX = 4;
 export class RunRecorder {
   readonly #log: RunLogWriter;
   readonly #trace: TraceFile;
+  /** Writes the trace as often as the log, so that an interrupted run can be examined almost to its end. */
+  readonly #traceTimer: NodeJS.Timeout;
   readonly #keepsAllBodies: boolean;
   readonly #notify: (event: TraceEvent) => void;
   readonly #traced: (event: TraceEvent) => void;
@@ -77,6 +80,7 @@ export class RunRecorder {
     // The link lets commands find the trace from the run's directory.
     if (path.resolve(traceFile) !== path.resolve(traceInDirectory))
       symlinkSync(path.resolve(traceFile), traceInDirectory);
+    this.#traceTimer = setInterval(() => this.#trace.flush(), FLUSH_INTERVAL_MS).unref();
   }
 
   /** The error that stopped writing, if any. */
@@ -138,6 +142,7 @@ export class RunRecorder {
     this.#log.close();
     if (verdict !== undefined) this.message(verdict);
     this.flush();
+    clearInterval(this.#traceTimer);
     this.#trace.close();
   }
 
