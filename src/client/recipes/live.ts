@@ -65,8 +65,10 @@ export interface Live<T = string> extends ReadonlyMap<string, T>, AsyncDisposabl
  *
  * The call needs permission to read only the map's prefix, and you can make it from a listener. It normally costs one
  * small read and at most one more round trip. The map reads all its keys again instead after a lost connection, if its
- * watch is more than a second late, and on servers without reliable progress notifications: etcd before 3.4.25 or
- * 3.5.8, and etcd's gRPC proxy. Listeners are then called once, with the keys whose values differ.
+ * watch is late, and on servers without reliable progress notifications: etcd before 3.4.25 or 3.5.8, and etcd's gRPC
+ * proxy. Listeners are then called once, with the keys whose values differ. A watch counts as late after one second. A
+ * map that took longer to read waits up to as long as that read, provided that another read still fits within
+ * `requestTimeoutMs`.
  *
  * @param map A map that `client.live` returned.
  * @param options `signal` cancels this call. The map keeps updating.
@@ -96,8 +98,10 @@ type Entry<T> = { readonly text: string } & ({ readonly value: T } | { readonly 
 const CHUNK_MS = 5;
 /** How often `syncLive` repeats its progress request. A member ignores the request while the watch is catching up. */
 const PROGRESS_RETRY_MS = 50;
-/** How long `syncLive` waits for the watch before it reads the keys instead. The watch's member may be stuck. */
-const WATCH_WAIT_MS = 1000;
+/** The least time that `syncLive` waits for the watch before it reads the keys instead. */
+const WATCH_WAIT_MS_MIN = 1000;
+/** The time that `syncLive` leaves for a reload, as a multiple of the last load's duration. */
+const RELOAD_FACTOR = 1.2;
 
 export class LiveMap<T> implements Live<T> {
   readonly #client: RecipeClient;
@@ -115,7 +119,7 @@ export class LiveMap<T> implements Live<T> {
   #confirmedRevision = 0;
   #loadsStarted = 0;
   /** The load that the content is based on. Loads are numbered from 1. */
-  #lastLoad = { number: 0, clusterId: 0n };
+  #lastLoad = { number: 0, clusterId: 0n, durationMs: 0 };
   /** Whether `syncLive` has closed the watch, so that the keys are read again. */
   #isReloading = false;
   /** One function for each waiting `syncLive` call. They are called whenever `#confirmedRevision` is set. */
@@ -253,6 +257,7 @@ export class LiveMap<T> implements Live<T> {
   async #load(): Promise<void> {
     const { signal } = this.#end;
     const number = ++this.#loadsStarted;
+    const startMs = performance.now();
     const { kvs, revision, clusterId } = await this.#read(signal);
     const old = this.#content;
     const content = new Content<T>();
@@ -273,7 +278,7 @@ export class LiveMap<T> implements Live<T> {
     });
     signal.throwIfAborted();
     this.#content = content;
-    this.#lastLoad = { number, clusterId };
+    this.#lastLoad = { number, clusterId, durationMs: performance.now() - startMs };
     this.#isReloading = false;
     const watchOptions = { prefix: true, startRevision: revision + 1, progressNotify: true, signal };
     this.#watcher = this.#client.watch(this.#prefix, watchOptions);
@@ -345,11 +350,22 @@ export class LiveMap<T> implements Live<T> {
         throw new RpcError("deadline-exceeded", `the live map did not reach revision ${header.revision} in time`);
       const watcher = this.#watcher;
       if (watcher !== watch.watcher) watch = { watcher, sinceMs: nowMs };
-      if (canUseWatch() && nowMs - watch.sinceMs < WATCH_WAIT_MS) void this.#requestProgress(watcher);
+      if (canUseWatch() && nowMs - watch.sinceMs < this.#watchWaitMs) void this.#requestProgress(watcher);
       else this.#reload(watcher);
       await this.#waitBriefly(() => isSynced() || this.#watcher !== watcher, signal);
     }
     this.#revision = this.#confirmedRevision;
+  }
+
+  /**
+   * How long `syncLive` waits for a watch, whose member may be stuck, before it reads the keys instead. A new watch must
+   * first deliver the writes that were made during the load. With a shorter wait than that load, each load of a busy
+   * map could cause the next one. If the watch is really stuck, however, the reload should still meet the deadline.
+   */
+  get #watchWaitMs(): number {
+    const { durationMs } = this.#lastLoad;
+    const spareMs = this.#client.connection.requestTimeoutMs - RELOAD_FACTOR * durationMs;
+    return Math.max(WATCH_WAIT_MS_MIN, Math.min(durationMs, spareMs));
   }
 
   /**
