@@ -6,8 +6,11 @@ import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { eventually } from "../../support/eventually.ts";
 import { ROOT } from "../../support/repository.ts";
+import { Channel } from "../../support/wire/channel.ts";
 import { postToGateway } from "../../support/wire/gateway.ts";
+import { callRpc } from "../../support/wire/rpcs.ts";
 
 const PASSWORD = "never-in-the-log";
 
@@ -77,6 +80,24 @@ test("each administrative call logs one line, and reads, writes and a replay log
   const { version } = JSON.parse(readFileSync(path.join(ROOT, "package.json"), "utf8"));
   for (const message of ["starting member", "restarting member"])
     assert.ok(member.log.includes(`"version":"${version}","msg":"${message}"`), message);
+});
+
+test("without users, a line names the certificate's user, even if the client has disconnected", async () => {
+  await using cluster = await Cluster.start({ product: "keelson", size: 2, secure: true });
+  const member = cluster.member(0);
+  const channel = await Channel.connect(member.clientUrl);
+  await eventually("a role is added", async () => (await callRpc(channel, "RoleAdd", { name: "app" })).ok);
+  channel.close();
+
+  // Without a quorum, this call outlasts its connection.
+  await cluster.member(1).kill();
+  const leaving = await Channel.connect(member.clientUrl);
+  void callRpc(leaving, "RoleDelete", { role: "app" });
+  await callRpc(leaving, "Status", {});
+  leaving.close();
+  await member.logs(/Auth\/RoleDelete/);
+  const roleLines = member.log.split("\n").filter((line) => line.includes('"action":"Auth/Role'));
+  assert.deepEqual(new Set(roleLines.map((line) => JSON.parse(line).user)), new Set(["root"]));
 });
 
 test("in the console format, a client's names can forge neither a line nor a field", async (t) => {

@@ -18,6 +18,7 @@ import { type LogPolicy, methodPropertiesOf } from "../methods.ts";
 import { type BoundMethod, unlessCancelled } from "../service.ts";
 import { type AccessEvent, callNameOf, type EndedCall, observeCalls, outcomeOf, userNameOf } from "./access-log.ts";
 import { isDenial } from "./authorization.ts";
+import { usesCertificate } from "./caller.ts";
 import { summarizeRequest } from "./request-summary.ts";
 
 /** Writes one line to the member's log. */
@@ -66,13 +67,15 @@ export class AdminLog {
     const { log: policy } = properties;
     if (policy === "never") return method;
     const action = callNameOf(method);
-    return observeCalls(failIfCancelled(method), this.#clock, (call, ended) => {
+    return observeCalls(readCertificateFirst(failIfCancelled(method)), this.#clock, (call, ended) => {
       const { request, error } = ended;
       const outcome = outcomeOf(error, { canWrite: policy === "always" || policy === "alarm changes" });
-      const user = userNameOf(call.principal);
-      const lacksUser = user === undefined && this.#member.auth.isEnabled;
+      const authorizedUser = userNameOf(call.principal);
+      const lacksUser = authorizedUser === undefined && this.#member.auth.isEnabled;
       const kind = lineKindOf(policy, ended, { outcome, lacksUser });
       if (kind === undefined) return;
+      // While no users exist, most calls skip authorization, and so have no principal.
+      const user = authorizedUser ?? (usesCertificate(call) ? call.certificateUser?.() : undefined);
       const target = request && targetOf(request);
       const reason = error instanceof RpcError && outcome !== "ok" ? error.message : undefined;
       this.#log(kind, { action, target, user, outcome, error: reason }, call.client);
@@ -144,6 +147,19 @@ function withoutCredentials(request: object): object {
 /** Returns the number itself if the enum has no such value. */
 function enumName(values: Readonly<Record<string, number>>, value: number): string | number {
   return Object.keys(values).find((name) => values[name] === value) ?? value;
+}
+
+/**
+ * A client may disconnect before its call ends. Its certificate can then no longer be read, but the connection
+ * remembers the name once it has been requested.
+ */
+function readCertificateFirst(method: BoundMethod): BoundMethod {
+  if (method.kind !== "unary") return method;
+  const handle: typeof method.handle = (request, call) => {
+    call.certificateUser?.();
+    return method.handle(request, call);
+  };
+  return { ...method, handle };
 }
 
 /** A stream's handler returns normally when its client leaves, but an abandoned backup is not a success. */
