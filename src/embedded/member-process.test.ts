@@ -64,7 +64,7 @@ test("a directory-in-use error is recognized by its code or by the text of versi
   assert.equal(hasAdvice({ type: "refused", code: "other", reason }), false);
   assert.equal(hasAdvice({ type: "refused", reason }), true);
   assert.equal(hasAdvice({ type: "in-use", reason }), true);
-  assert.equal(hasAdvice({ type: "refused", reason: "the port is in use by another process" }), false);
+  assert.equal(hasAdvice({ type: "refused", reason: "the port is in use" }), false);
 });
 
 test("decodeStderr decodes encoded log reports, and treats any other line as plain text", () => {

@@ -11,12 +11,12 @@ import type { ListenUrl } from "./dual-stack.ts";
 import { removeStaleSocket } from "./stale-socket.ts";
 
 const REASONS: Readonly<Record<string, string>> = {
-  EADDRINUSE: "the port is in use by another process",
+  EADDRINUSE: "the port is in use",
   EACCES: "permission denied",
   EADDRNOTAVAIL: "this machine does not have that address",
 };
 
-const SOCKET_IN_USE = "the file exists, and is either not a socket or in use by another process";
+const SOCKET_IN_USE = "the file exists, and is either not a socket or in use";
 
 /** TCP keep-alive: a client that disappears is noticed a little later than this. */
 const KEEPALIVE_MS = 30_000;

@@ -145,7 +145,7 @@ test("a failure to start is reported in one line, with status 2", async () => {
   const used = Number(new URL(url()).port);
   await refused(
     flags(used, peer, dataDir),
-    /cannot listen on http:\/\/127\.0\.0\.1:\d+ \(--listen-client-urls\): the port is in use by another process/,
+    /cannot listen on http:\/\/127\.0\.0\.1:\d+ \(--listen-client-urls\): the port is in use$/,
   );
   const other = path.join(cluster.directory, "other");
   await refused(flags(client, used, other), /--listen-peer-urls: cannot listen on .*already in use/);
