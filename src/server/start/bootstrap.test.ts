@@ -123,6 +123,24 @@ test("a joining member retries if its first requests get no response", async () 
   assert.equal(identity.clusterId, cluster.clusterId);
 });
 
+test("a replacement blames a lagging peer only if the peers of one cluster report different IDs for it", async () => {
+  const joining = config(temporaryDirectory(), "--initial-cluster-state=existing");
+  const published = () => clusterWith({ clientUrls: ["http://127.0.0.1:1"] });
+  const replaced = { clusterId, members: [{ id: 9n, name: "", peerUrls: [A], clientUrls: [], isLearner: false }] };
+  await assert.rejects(bootstrap(joining, ask(replaced, published())), ({ message }: Error) => {
+    assert.match(message, /has already been bootstrapped.* lists member 9 at this address.* is lagging/);
+    assert.doesNotMatch(message, /member remove/);
+    return true;
+  });
+  for (const other of [
+    published(),
+    clusterWith({ clientUrls: [] }),
+    clusterWith(undefined),
+    { ...replaced, clusterId: 7n },
+  ])
+    await assert.rejects(bootstrap(joining, ask(other, published())), /log\. Replace it: keelson member remove/);
+});
+
 test("a joining member takes its member and cluster IDs from the cluster", async () => {
   const directory = temporaryDirectory();
   const joining = config(directory, "--initial-cluster-state=existing");

@@ -8,7 +8,7 @@ import type { StartConfig } from "../config/start-config.ts";
 import type { InitialMember } from "../config/values.ts";
 import { clusterOriginOf, dataLayout, type MemberIdentity, requireUnused, unstartedMember } from "../identity/index.ts";
 import { type AskPeers, areSameAddresses, type RemoteMember, type Resolve } from "../peers/index.ts";
-import { dataLossError } from "./data-loss.ts";
+import { dataLossError, laggingPeerError } from "./data-loss.ts";
 import type { FirstMember } from "./first-start.ts";
 
 const JOIN_ATTEMPTS_MAX = 4;
@@ -133,8 +133,13 @@ async function join(config: StartConfig, { ask, resolve }: BootstrapPorts): Prom
       `cluster ${idText(first.clusterId)} has no member with the peer URLs ${own.join(",")}; add this member first with keelson member add`,
     );
   const { remote, entry } = self;
-  if (entry.clientUrls.length > 0)
-    throw dataLossError({ memberId: entry.id, clusterId: remote.clusterId }, "published");
+  if (entry.clientUrls.length > 0) {
+    const ids = { memberId: entry.id, clusterId: remote.clusterId };
+    const disagrees = (other: typeof self): boolean =>
+      other.remote !== remote && other.remote.clusterId === remote.clusterId && other.entry.id !== entry.id;
+    const disagreeing = found.find(disagrees);
+    throw disagreeing === undefined ? dataLossError(ids, "published") : laggingPeerError(ids, disagreeing.entry.id);
+  }
   const foundMembers = remote.members.map(unstartedMember);
   return {
     clusterId: remote.clusterId,

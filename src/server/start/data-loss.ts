@@ -1,6 +1,7 @@
 // The error for a member that its cluster already knows, but whose data directory is empty. It must not start, because
 // it has forgotten its votes and the entries that it acknowledged.
 
+import type { MemberId } from "../../base/index.ts";
 import { idText } from "../../db/member/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { MemberIdentity } from "../identity/index.ts";
@@ -21,6 +22,16 @@ export function dataLossError({ memberId, clusterId }: Ids, state: "published" |
     state === "removed"
       ? `member ${member} was removed from cluster ${cluster}; add it again (keelson member add), and start it with --initial-cluster-state=existing`
       : `member ${member} has already been bootstrapped in cluster ${cluster}, but its data directory is empty, so it has lost its votes and log. Replace it: keelson member remove ${member}, keelson member add, then start with --initial-cluster-state=existing`,
+  );
+}
+
+/**
+ * Like `dataLossError` for a "published" member, if another peer lists `otherId` at this member's address. The member
+ * has then been replaced already, and one of the peers does not know that yet. The responses don't show which one.
+ */
+export function laggingPeerError({ memberId, clusterId }: Ids, otherId: MemberId): ServerConfigError {
+  return new DataLossError(
+    `member ${idText(memberId)} has already been bootstrapped in cluster ${idText(clusterId)}, but its data directory is empty. Another peer lists member ${idText(otherId)} at this address instead, so one of the peers is lagging. Start this member again when that peer has caught up, or leave that peer out of --initial-cluster; keelson endpoint status shows which peer is behind`,
   );
 }
 
