@@ -124,6 +124,9 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     stolen.assertFinished();
   });
 
+  // production.e2e.test.ts follows this section, after it has revoked a certificate.
+  alsoTested(["membership", "Rebuild a lost machine"]);
+
   procedure(["membership", "Add a member"], async (section, site) => {
     const [a, b, c] = await site.cluster();
     const d = await site.host("d");

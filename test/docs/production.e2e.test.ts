@@ -1,5 +1,5 @@
 // Follows docs/operate/production.md from top to bottom, and then checks that deleted keys can be recovered, and that
-// the cluster survives a lost disk and can be restored.
+// the cluster survives a lost machine and can be restored.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
@@ -17,6 +17,7 @@ test("production.md works as written", { skip }, async () => {
   await recoverDeletedKeys(admin);
 
   const [a] = hosts;
+  await admin.machine.run("cd /etc/keelson && keelson cert revoke certs/app.crt");
   await loseDisk(a);
   // The backup job must skip the failed member. The other two may have to elect a leader first.
   await assertGreeting(admin, hosts.slice(1));
@@ -24,8 +25,9 @@ test("production.md works as written", { skip }, async () => {
     rm /var/backups/keelson/*
     run-parts --exit-on-error /etc/cron.hourly
     cp /var/backups/keelson/*.db backup.db`);
-  await startAll([a]);
+  await rebuildMachine(admin, a);
   await assertGreeting(admin, [a]);
+  await assertAppIsRevoked(admin, a);
 
   for (const host of hosts) await host.stop();
   admin.copyTo(hosts, "backup.db");
@@ -80,6 +82,28 @@ async function recoverDeletedKeys(admin: Host): Promise<void> {
   await admin.paste(section.next());
   section.assertFinished();
   assert.equal(await run("keelson get config/ --prefix --print-value-only"), "db1\nnew\n");
+}
+
+/** Follows the procedure in membership.md. The archives from the setup still exist, as they do on older installations. */
+async function rebuildMachine(admin: Host, host: Host): Promise<void> {
+  await host.machine.run("rm -r /etc/keelson");
+  const section = new Section("membership", "Rebuild a lost machine");
+  await admin.paste(section.next());
+  section.assertFinished();
+  await admin.machine.run(`cp /etc/keelson/${host.name}.tar '${host.machine.directory}'`);
+  await host.paste(new Section("production", "Configure and start the members").next());
+  await startAll([host]);
+}
+
+/** Uses curl, because the CLI would retry the connection until its timeout. */
+async function assertAppIsRevoked(admin: Host, { address, member }: Host): Promise<void> {
+  const connectAs = (user: string): Promise<string> =>
+    admin.machine.run(`
+      cd /etc/keelson/certs
+      curl -sf --cacert ca.crt --cert ${user}.crt --key ${user}.key https://${address}:2379/version`);
+  await connectAs("root");
+  await assert.rejects(connectAs("app"), "the member accepts a revoked certificate");
+  await member.prints("was revoked");
 }
 
 async function setUpAlerts(admin: Host, section: Section): Promise<void> {
