@@ -292,6 +292,29 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     await assertCluster([a, b, c]);
   });
 
+  test(
+    "after a recovery from a lagging survivor, an etcd watcher is told to read its keys again",
+    WITH_ETCD,
+    async () => {
+      await using site = new Site();
+      const hosts = await site.cluster();
+      const [a, b, c] = hosts;
+      const watcher = new Watcher(await site.host("d"), hosts);
+      await watcher.stopWhileWriting([a, b, c]);
+      for (const { machine } of [b, c]) await machine.run("rm -r /var/lib/keelson/member/*");
+
+      const recovery = new Section("backup", "Recover without a majority");
+      await a.paste(recovery.next());
+      a.copyTo([b, c], "survivor.db");
+      const flags = /adding `(--.*?)`/.exec(recovery.text)?.[1] ?? "";
+      const restore = new Section("backup", "Restore").next();
+      await pasteOnAll(hosts, { ...restore, text: restore.text.replace("backup.db", `survivor.db ${flags}`) });
+      await startAll(hosts);
+      await assertCluster(hosts);
+      await watcher.assertCompacted();
+    },
+  );
+
   test("in auto mode, empty members rejoin with unchanged settings after a restore and after quorum loss", async () => {
     await using site = new Site();
     const hosts = await site.configuredWithAuto();

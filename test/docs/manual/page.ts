@@ -26,8 +26,7 @@ export interface Block {
 export function sectionsOf(page: string): ReadonlyMap<string, readonly Block[]> {
   const sections = new Map<string, Block[]>();
   let heading = "";
-  const markdown = readFileSync(path.join(DOCS, `${page}.md`), "utf8");
-  for (const [, title, , language = "", text = ""] of markdown.matchAll(
+  for (const [, title, , language = "", text = ""] of readPage(page).matchAll(
     /^#+ (.*)$|^ *(```|~~~)(.*)\n([\s\S]*?)^ *\2$/gm,
   )) {
     if (title !== undefined) heading = title;
@@ -36,18 +35,34 @@ export function sectionsOf(page: string): ReadonlyMap<string, readonly Block[]> 
   return sections;
 }
 
+function readPage(page: string): string {
+  return readFileSync(path.join(DOCS, `${page}.md`), "utf8");
+}
+
 /** The blocks of one section, to be taken in the order of the page. */
 export class Section {
+  /** The section's Markdown up to the next heading, for instructions that are not in a block. */
+  readonly text: string;
   readonly #name: string;
   readonly #blocks: Block[];
 
   constructor(page: string, heading: string) {
     this.#name = `"${heading}" of ${page}.md`;
     this.#blocks = [...(sectionsOf(page).get(heading) ?? assert.fail(`there are no blocks in ${this.#name}`))];
+    const parts = readPage(page).split(/^##+ /m);
+    this.text = parts.find((part) => part.startsWith(`${heading}\n`)) ?? "";
   }
 
   next(): Block {
     return this.#blocks.shift() ?? assert.fail(`${this.#name} has no further block`);
+  }
+
+  /** Returns the next block for members that use TLS. Its URLs change only if the section says to change them. */
+  nextWithTls(): Block {
+    const block = this.next();
+    return this.text.includes("write `https://`")
+      ? { ...block, text: block.text.replaceAll("http://", "https://") }
+      : block;
   }
 
   /** Skips a block that the test cannot run. Fails unless the block starts with `beginning`. */
