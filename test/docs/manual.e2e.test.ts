@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
 import { skipWithout } from "../support/system-programs.ts";
-import { assertRefusedByEtcd, newestOf, START_ETCD, useEtcdPaths, Watcher } from "./manual/migration.ts";
+import { assertRefusedByEtcd, newestOf, START_ETCD, useEtcdPaths, usePeerTls, Watcher } from "./manual/migration.ts";
 import {
   assertCluster,
   type Host,
@@ -380,17 +380,19 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
   );
 
   // A watcher must miss no event in either direction. In both migrations, one member lags and a lease is about to
-  // expire.
+  // expire. The members use TLS, because etcd's restore accepts peer URLs with the wrong scheme.
   alsoTested(["migration", "Back to etcd"]);
   procedure(
     ["migration", "Several members"],
     async (section, site) => {
       const hosts = await site.configured();
       const [a, b, c] = hosts;
+      const d = await site.host("d");
       await useEtcdPaths(hosts);
+      await usePeerTls(d, hosts);
       await startAll(hosts, START_ETCD);
       await putData(a);
-      const watcher = new Watcher(await site.host("d"), hosts);
+      const watcher = new Watcher(d, hosts);
 
       await watcher.stopWhileWriting([c, a, b]);
       const source = await newestOf(hosts, section.next());
@@ -398,7 +400,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
       await pasteOnAll(hosts, section.next());
       for (const { machine } of hosts)
         await source.machine.run(`cp -a /var/lib/etcd/member.etcd '${machine.directory}/newest.etcd'`);
-      await pasteOnAll(hosts, section.next());
+      await pasteOnAll(hosts, section.nextWithTls());
       await assertRefusedByEtcd(a);
       await startAll(hosts, section.next().text);
       await watcher.assertComplete(c);
@@ -413,7 +415,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
         hosts.filter((host) => host !== newest),
         "backup.db",
       );
-      await pasteOnAll(hosts, back.next());
+      await pasteOnAll(hosts, back.nextWithTls());
       back.assertFinished();
       await startAll(hosts, START_ETCD);
       await watcher.assertComplete(a);

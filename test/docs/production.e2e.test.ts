@@ -31,8 +31,7 @@ test("production.md works as written", { skip }, async () => {
 
   for (const host of hosts) await host.stop();
   admin.copyTo(hosts, "backup.db");
-  const restore = new Section("backup", "Restore").next();
-  await pasteOnAll(hosts, { ...restore, text: restore.text.replaceAll("http://", "https://") });
+  await pasteOnAll(hosts, new Section("backup", "Restore").nextWithTls());
   await startAll(hosts);
   await assertGreeting(admin, hosts);
 });

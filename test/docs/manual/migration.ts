@@ -1,10 +1,11 @@
-// Implements the steps that migration.md describes only in prose, and a watcher that runs throughout a migration.
+// Implements the steps that migration.md describes only in prose, and a watcher that runs throughout a migration or a
+// recovery.
 import assert from "node:assert/strict";
 import * as z from "zod";
 import { eventually } from "../../support/eventually.ts";
 import type { RunningProgram } from "../../support/run-program.ts";
 import type { Host } from "./operator.ts";
-import type { Block } from "./page.ts";
+import { type Block, Section } from "./page.ts";
 
 export const START_ETCD = "etcd --config-file /etc/etcd/member.yaml";
 
@@ -12,6 +13,25 @@ export const START_ETCD = "etcd --config-file /etc/etcd/member.yaml";
 export async function useEtcdPaths(hosts: readonly Host[]): Promise<void> {
   const script = "mv /etc/keelson /etc/etcd; sed -i 's,/var/lib/keelson,/var/lib/etcd,' /etc/etcd/member.yaml";
   for (const { machine } of hosts) await machine.run(script);
+}
+
+/** Configures mutual TLS between the members, in the format of etcd's configuration file. Call it after `useEtcdPaths`. */
+export async function usePeerTls(admin: Host, hosts: readonly Host[]): Promise<void> {
+  await admin.paste(new Section("production", "Create the certificates").next());
+  await admin.machine.run("cp /etc/keelson/*.tar .");
+  for (const host of hosts) {
+    host.peerScheme = "https";
+    await host.machine.run(`
+      tar -xf '${admin.machine.directory}/${host.name}.tar' -C /etc/etcd
+      sed -i '/:2380/s,http://,https://,g' /etc/etcd/member.yaml
+      cat >>/etc/etcd/member.yaml <<EOF
+peer-transport-security:
+  cert-file: /etc/etcd/certs/${host.name}.crt
+  key-file: /etc/etcd/certs/${host.name}.key
+  trusted-ca-file: /etc/etcd/certs/ca.crt
+  client-cert-auth: true
+EOF`);
+  }
 }
 
 export async function assertRefusedByEtcd(host: Host): Promise<void> {

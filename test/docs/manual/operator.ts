@@ -22,6 +22,7 @@ const DATA = { "data/1": "one", "data/2": "two" };
 export class Host {
   readonly name: string;
   address: string;
+  peerScheme: "http" | "https" = "http";
   readonly machine: Machine;
   #member: RunningProgram | undefined;
   /** The pasted `export` and `.` commands, whose variables stay set as they do in a terminal. */
@@ -186,7 +187,12 @@ export async function assertCluster(hosts: readonly [Host, ...Host[]]): Promise<
   const members = (await machine.run("keelson member list")).trim().split("\n");
   assert.deepEqual(
     members.map((line) => line.replace(/^\w+, /, "")).sort(),
-    hosts.map(({ name, address }) => `started, ${name}, http://${address}:2380, http://${address}:2379, false`).sort(),
+    hosts
+      .map(
+        ({ name, address, peerScheme }) =>
+          `started, ${name}, ${peerScheme}://${address}:2380, http://${address}:2379, false`,
+      )
+      .sort(),
   );
   const probe = String(++probes);
   await machine.run(`keelson put data/probe ${probe}`);
