@@ -111,6 +111,14 @@ test("the generated reference pages are up to date", () => {
   for (const [file, text] of REFERENCE_PAGES) assert.ok(read(file) === text, `${file} is outdated; run npm run fix`);
 });
 
+test("the client reference describes the options of elect and once, which differ from those of lock", () => {
+  const entries = read("docs/reference/client-api.md").split(/^- /m);
+  for (const method of ["elect", "once"]) {
+    const entry = entries.find((text) => text.startsWith(`\`client.${method}<`)) ?? "";
+    for (const option of ["ttlSeconds", "signal"]) assert.ok(entry.includes(`- \`${option}?`), `${method}: ${option}`);
+  }
+});
+
 test("the metrics reference names exactly the metrics that Keelson adds to etcd's", () => {
   const files = globSync("src/server/**/*.ts", { cwd: root, exclude: (file) => file.endsWith(".test.ts") });
   const source = files.map(read).join("\n");

@@ -46,7 +46,10 @@ export interface GetOptions extends KeySelection {
   readonly sortBy?: "key" | "version" | "create" | "mod" | "value" | undefined;
   /** The sort direction. Default: "ascend". */
   readonly order?: "ascend" | "descend" | undefined;
-  /** Read from the member's own store, without asking the leader: faster, but possibly stale. */
+  /**
+   * Read from the member's own store, without asking the leader: faster, but possibly stale. In a `txn`, it has an
+   * effect only if every operation is a get with this option.
+   */
   readonly serializable?: boolean | undefined;
   /** Return the keys without their values. */
   readonly keysOnly?: boolean | undefined;

@@ -103,7 +103,7 @@ export const compare = {
       value: integerOperand("modRevision", revision),
     }),
   /**
-   * Compares a key's value, byte by byte.
+   * Compares a key's value, byte by byte; for a missing key, the condition is always false, even with "!=".
    * @throws TypeError if an argument is invalid.
    */
   value: (key: Bytes, relation: Relation, value: Bytes, keys: KeySelection = {}): Comparison =>

@@ -7,13 +7,24 @@ import { LOCK_OPTIONS, type LockOptions } from "./lock.ts";
 import type { RecipeClient } from "./recipe-client.ts";
 import { retryThroughOutages, throwIfEnded } from "./retry.ts";
 
+/** The same options as LockOptions. They are declared again because their default and their meaning differ. */
+export interface ElectOptions extends LockOptions {
+  /** How long the lock remains held after the leader crashes, in seconds. Default: 15. */
+  readonly ttlSeconds?: number | undefined;
+  /**
+   * Cancels the wait, and also aborts the signal of a running task, so a timeout limits the task too. The call rejects
+   * with the signal's reason, after the task has finished and the lock is released.
+   */
+  readonly signal?: AbortSignal | undefined;
+}
+
 const TTL_SECONDS = 15;
 
 /**
  * Implements `Client.elect`. It neither settles nor releases the lock until the task has finished, even if the task
  * ignores its abort signal.
  */
-export async function elect<T>(client: RecipeClient, name: string, duty: Duty<T>, options: LockOptions): Promise<T> {
+export async function elect<T>(client: RecipeClient, name: string, duty: Duty<T>, options: ElectOptions): Promise<T> {
   checkValue("client.elect", "the name", name, is.bytes);
   checkValue("client.elect", "the callback", duty, is.callback);
   checkOptions("client.elect", options, LOCK_OPTIONS);

@@ -26,7 +26,7 @@ const EMPTY_REVISION = 1;
 const ADVICE = "connect directly to a member of Keelson, or of etcd 3.4.25, 3.5.8 or later";
 
 export interface HistoryOptions extends KeySelection {
-  /** Stops the iteration early. */
+  /** Ends the iteration early. It fails with "cancelled" instead if the call is still reading the current revision. */
   readonly signal?: AbortSignal | undefined;
 }
 
