@@ -25,6 +25,7 @@ const LISTED: Readonly<Record<string, string>> = {
   "test/scripts/compare-releases.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/full-volume.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/kept-sqlite-wal.e2e.test.ts": NEEDS_LOOP_DEVICES,
+  "test/server/storage/clean-shutdown.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/power-loss.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/retained-wal.e2e.test.ts": NEEDS_LOOP_DEVICES,
   "test/server/storage/sqlite-shell.e2e.test.ts": NEEDS_LOOP_DEVICES,
