@@ -66,9 +66,9 @@ export interface Live<T = string> extends ReadonlyMap<string, T>, AsyncDisposabl
  * The call needs permission to read only the map's prefix, and you can make it from a listener. It normally costs one
  * small read and at most one more round trip. The map reads all its keys again instead after a lost connection, if its
  * watch is late, and on servers without reliable progress notifications: etcd before 3.4.25 or 3.5.8, and etcd's gRPC
- * proxy. Listeners are then called once, with the keys whose values differ. A watch counts as late after one second. A
- * map that took longer to read waits up to as long as that read, provided that another read still fits within
- * `requestTimeoutMs`.
+ * proxy. Listeners are then called once, with the keys whose values differ. A watch counts as late after one second. For
+ * a while after a read that took longer, the call waits as long as that read took, provided that another read still
+ * fits within `requestTimeoutMs`.
  *
  * @param map A map that `client.live` returned.
  * @param options `signal` cancels this call. The map keeps updating.
@@ -102,6 +102,8 @@ const PROGRESS_RETRY_MS = 50;
 const WATCH_WAIT_MS_MIN = 1000;
 /** The time that `syncLive` leaves for a reload, as a multiple of the last load's duration. */
 const RELOAD_FACTOR = 1.2;
+/** A new watch catches up within this many times the load's duration, unless the writes use over 90% of its capacity. */
+const CATCH_UP_FACTOR = 10;
 
 export class LiveMap<T> implements Live<T> {
   readonly #client: RecipeClient;
@@ -119,7 +121,7 @@ export class LiveMap<T> implements Live<T> {
   #confirmedRevision = 0;
   #loadsStarted = 0;
   /** The load that the content is based on. Loads are numbered from 1. */
-  #lastLoad = { number: 0, clusterId: 0n, durationMs: 0 };
+  #lastLoad = { number: 0, clusterId: 0n, startMs: 0, endMs: 0 };
   /** Whether `syncLive` has closed the watch, so that the keys are read again. */
   #isReloading = false;
   /** One function for each waiting `syncLive` call. They are called whenever `#confirmedRevision` is set. */
@@ -278,7 +280,7 @@ export class LiveMap<T> implements Live<T> {
     });
     signal.throwIfAborted();
     this.#content = content;
-    this.#lastLoad = { number, clusterId, durationMs: performance.now() - startMs };
+    this.#lastLoad = { number, clusterId, startMs, endMs: performance.now() };
     this.#isReloading = false;
     const watchOptions = { prefix: true, startRevision: revision + 1, progressNotify: true, signal };
     this.#watcher = this.#client.watch(this.#prefix, watchOptions);
@@ -363,7 +365,10 @@ export class LiveMap<T> implements Live<T> {
    * map could cause the next one. If the watch is really stuck, however, the reload should still meet the deadline.
    */
   get #watchWaitMs(): number {
-    const { durationMs } = this.#lastLoad;
+    const { startMs, endMs } = this.#lastLoad;
+    const durationMs = endMs - startMs;
+    const isWatchNew = performance.now() - endMs < CATCH_UP_FACTOR * durationMs;
+    if (!isWatchNew) return WATCH_WAIT_MS_MIN;
     const spareMs = this.#client.connection.requestTimeoutMs - RELOAD_FACTOR * durationMs;
     return Math.max(WATCH_WAIT_MS_MIN, Math.min(durationMs, spareMs));
   }

@@ -55,6 +55,13 @@ testOnStage("after a load that exceeded the request timeout, a stuck watch still
   await rejection;
 });
 
+testOnStage("long after a slow load, a stuck watch gets only one second", async (stage) => {
+  const loadMs = 4000;
+  const map = await mapWithStuckWatch(stage, loadMs);
+  await stage.sleep(60_000);
+  assertTime(await stage.timeOf(syncLive(map)), 1000 + loadMs - 50, 250);
+});
+
 /** Returns a map whose watch will never deliver the key "new", which has just been written. */
 async function mapWithStuckWatch(stage: Stage, loadMs: number): Promise<Live> {
   const { client } = stage.program({ requestTimeoutMs: TIMEOUT_MS });
