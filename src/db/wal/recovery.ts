@@ -46,7 +46,7 @@ export interface WalState {
 interface RecoveryOptions {
   readonly identity: Identity;
   readonly segmentBytes: number;
-  readonly restoresPadding: boolean;
+  readonly needsResize: (name: string, bytes: number) => boolean;
 }
 
 /**
@@ -55,7 +55,7 @@ interface RecoveryOptions {
  */
 export function* recoveringLog(
   disk: DiskReader,
-  { identity, segmentBytes, restoresPadding }: RecoveryOptions,
+  { identity, segmentBytes, needsResize }: RecoveryOptions,
 ): Steps<WalState | { readonly mark: SyncedMark | undefined }> {
   const names = disk.list();
   const numbers = names
@@ -87,9 +87,8 @@ export function* recoveringLog(
   // `end.sequence - 1` is the last intact record. Records beyond the mark may exist only in the page cache, so they
   // need rewriting even if none is torn.
   const isClean = tornBytes === 0 && mark.sequence === end.sequence - 1;
-  const needsPadding = restoresPadding && lastBytes.length < segmentBytes;
-  const rewritten =
-    isClean && !needsPadding ? [] : rewriteSegment(segmentName(last), { bytes: lastBytes, end: end.at, segmentBytes });
+  const isKept = isClean && !needsResize(segmentName(last), Math.max(segmentBytes, end.at));
+  const rewritten = isKept ? [] : rewriteSegment(segmentName(last), { bytes: lastBytes, end: end.at, segmentBytes });
   // The rewrite may reuse and rename a leftover temporary file, which cleanUp must then not try to remove.
   const reused = rewritten.filter((step) => step.type === "create").map((step) => step.name);
   const remaining = names.filter((name) => !reused.includes(name) && !skipped.includes(name));

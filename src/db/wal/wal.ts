@@ -40,11 +40,8 @@ export interface WalOptions {
   readonly nonce: number;
   /** The preallocated size of a segment. A batch that exceeds it gets a larger segment. Default: 16 MiB. */
   readonly segmentBytes?: number;
-  /**
-   * Whether to rewrite a last segment that is shorter than `segmentBytes` even if it needs no repair. Appends to a file
-   * that is not preallocated are slower, and can fail for lack of space. Default: false.
-   */
-  readonly restoresPadding?: boolean;
+  /** Whether to rewrite the last segment with a size of `bytes`, although it needs no repair. Default: never. */
+  readonly needsResize?: (name: string, bytes: number) => boolean;
 }
 
 /**
@@ -159,7 +156,7 @@ export class Wal {
 
   /** Like `open`, but yields after each segment, so that the caller can do other work in between. */
   static *opening(disk: DiskReader, options: WalOptions): Steps<OpenedWal> {
-    const settings = { segmentBytes: DEFAULT_SEGMENT_BYTES, restoresPadding: false, ...options };
+    const settings = { segmentBytes: DEFAULT_SEGMENT_BYTES, needsResize: () => false, ...options };
     const past = yield* recoveringLog(disk, settings);
     const hasLog = "end" in past;
     const state = hasLog ? past : createLog(past.mark, { ...settings, names: disk.list() });

@@ -21,6 +21,7 @@ import {
   type Recovered,
   type StorageError,
   Wal,
+  type WalOptions,
   type Work,
 } from "../../db/wal/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
@@ -29,7 +30,7 @@ import { LostLogError } from "./damage.ts";
 import { openNotes } from "./note-files.ts";
 
 /** The directory of a log. Failures are StorageErrors. */
-interface LogFiles extends DiskReader, Pick<MemberStorage, "openDisk"> {
+interface LogFiles extends DiskReader, Pick<MemberStorage, "openDisk">, Pick<WalOptions, "needsResize"> {
   perform(work: Work): Promise<void>;
   close(): Promise<void>;
 }
@@ -53,8 +54,6 @@ export interface StorageAdapters {
   ): MemberStorage["engines"] & { close(): Promise<void> };
   /** Returns the file system of the log if the store is on another one. Both directories must exist. */
   separateLogVolume?(layout: Pick<DataLayout, "wal" | "store">): MemberStorage["logVolume"];
-  /** Whether the directory's file system has at least RESERVE_BYTES free. */
-  hasReserve?(directory: string): boolean;
   /** Throws StorageError if the directory has too little free space to run a member. */
   requireFreeSpace(directory: string): void;
   /** Replaces a small file atomically and durably, without blocking the event loop. */
@@ -107,8 +106,7 @@ export async function openDataFiles(
       identity: { clusterId, memberId },
       nonce,
       ...(segmentBytes !== undefined && { segmentBytes }),
-      // A startup on a nearly full disk may have left a short segment (reclaim-space.ts).
-      restoresPadding: adapters.hasReserve?.(layout.wal) ?? false,
+      ...(disk.needsResize && { needsResize: disk.needsResize }),
     }),
   );
   if (recovered.created && identity.logCreated)

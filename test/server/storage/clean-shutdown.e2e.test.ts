@@ -1,6 +1,6 @@
 // A clean shutdown raises the synced mark, so that the next startup need not rewrite the last segment of the log.
 import assert from "node:assert/strict";
-import { globSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { globSync, readFileSync, realpathSync, statSync, truncateSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { NodeDisk } from "../../../src/db/adapters/index.ts";
@@ -88,6 +88,33 @@ test("a startup on a full disk frees the padding of a cleanly closed log, and a 
   volume.free();
   await member.restart();
   assert.equal(statSync(lastSegment(member.layout)).size, 16 * MIB);
+  await member.assertNothingLost();
+});
+
+test("a startup preallocates the last segment again if a copy has made it sparse", async () => {
+  await using member = await CheckedMember.start();
+  await member.put(100);
+  assert.equal(await member.process.stop(), 0);
+  const segment = lastSegment(member.layout);
+  truncateSync(segment, MIB);
+  truncateSync(segment, 16 * MIB);
+  await member.restart();
+  assert.ok(statSync(segment).blocks * 512 >= 16 * MIB);
+  await member.assertNothingLost();
+});
+
+test("a startup shrinks the last segment on a nearly full --wal-dir volume", { skip: withoutVolumes }, async () => {
+  await using volume = await PrivateVolume.create(128);
+  const walDir = path.join(volume.directory, "wal");
+  await using member = await CheckedMember.start({ volume, flags: ["--auto-compaction-under-pressure"] });
+  await member.process.kill();
+  member.process.addFlags("--data-dir", temporaryDirectory(), "--wal-dir", walDir);
+  await member.restart();
+  await member.put(100);
+  assert.equal(await member.process.stop(), 0);
+  volume.fill(8 * MIB);
+  await member.restart();
+  assert.ok(volume.freeBytes > 16 * MIB, `${volume.freeBytes} bytes are free`);
   await member.assertNothingLost();
 });
 
