@@ -238,6 +238,8 @@ export class LiveMap<T> implements Live<T> {
       try {
         // `#load` has always set the watcher by now. The empty array only satisfies the type checker.
         for await (const { header, events } of this.#watcher ?? []) {
+          // The load replaces the changes that have already arrived, and must not wait for them.
+          if (this.#isReloading) break;
           if (events.length > 0) await this.#apply(events);
           else this.#confirm(Math.max(this.#confirmedRevision, header.revision));
         }
@@ -299,12 +301,13 @@ export class LiveMap<T> implements Live<T> {
 
   /**
    * Applies watch events, one whole revision at a time. The revision is taken from the events, because the revision in
-   * the response header is ahead of them while a watch catches up.
+   * the response header is ahead of them while a watch catches up. Skips the remaining events once a reload is due.
    */
   async #apply(events: readonly WatchEvent[]): Promise<void> {
     // The changes of the current revision. An undefined entry stands for a deletion.
     const staged = new Map<string, Entry<T> | undefined>();
     await inChunks(events.entries(), this.#end.signal, ([index, { type, kv }]) => {
+      if (this.#isReloading) return;
       staged.set(this.#keyOf(kv), type === "put" ? this.#entryOf(kv.text) : undefined);
       const isLastOfRevision = events[index + 1]?.kv.modRevision !== kv.modRevision;
       if (!isLastOfRevision) return;

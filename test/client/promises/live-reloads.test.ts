@@ -5,8 +5,6 @@ import { assertTime, type Stage, testOnStage } from "./stage.ts";
 
 const PREFIX = "routes/";
 const TIMEOUT_MS = 10_000;
-/** The time that the link needs for one watch event. */
-const EVENT_MS = 10;
 
 for (const loadMs of [4000, 5500]) {
   testOnStage(
@@ -62,6 +60,17 @@ testOnStage("long after a slow load, a stuck watch gets only one second", async 
   assertTime(await stage.timeOf(syncLive(map)), 1000 + loadMs - 50, 250);
 });
 
+testOnStage("a reload does not wait for the changes that the old watch has already received", async (stage) => {
+  const loadMs = 3000;
+  const { client } = stage.program({ requestTimeoutMs: TIMEOUT_MS });
+  const link = new SlowLink(stage, client, loadMs);
+  await using map = await client.live(PREFIX);
+  link.eventMs = 200;
+  for (let count = 1; count <= 60; count++) await stage.other.put(`${PREFIX}count`, String(count));
+  assertTime(await stage.timeOf(syncLive(map)), 2 * loadMs - 50, 500);
+  assert.equal(map.get("count"), "60");
+});
+
 /** Returns a map whose watch will never deliver the key "new", which has just been written. */
 async function mapWithStuckWatch(stage: Stage, loadMs: number): Promise<Live> {
   const { client } = stage.program({ requestTimeoutMs: TIMEOUT_MS });
@@ -75,6 +84,8 @@ async function mapWithStuckWatch(stage: Stage, loadMs: number): Promise<Live> {
 /** Slows down a client's loads and watches, as if its live map were large. */
 class SlowLink {
   loads = 0;
+  /** The time that each watch event takes. */
+  eventMs = 10;
   dropsEvents = false;
 
   constructor(stage: Stage, client: Client, loadMs: number) {
@@ -93,7 +104,7 @@ class SlowLink {
       const changes = watcher[Symbol.asyncIterator]();
       watcher[Symbol.asyncIterator] = async function* () {
         for await (const change of changes) {
-          await stage.sleep(EVENT_MS * change.events.length);
+          await stage.sleep(link.eventMs * change.events.length);
           if (!link.dropsEvents) yield change;
         }
       };
