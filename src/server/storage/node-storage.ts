@@ -3,16 +3,13 @@ import { statSync } from "node:fs";
 import path from "node:path";
 import { DiskShell, EngineDirectory, NodeDisk, OpenViews, replaceFile } from "../../db/adapters/index.ts";
 import type { EventLog } from "../../db/member/index.ts";
-import { SEGMENT_COPY_FLOOR_BYTES } from "../../db/mvcc/index.ts";
 import { isEngineName } from "../../db/replica/index.ts";
 import { freeBytes, freeSpace } from "../../platform/files/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
 import { processHost } from "../process-host.ts";
 import type { StorageAdapters } from "./data-files.ts";
 import { requireFreeSpace } from "./errors.ts";
-
-/** The unit of `Stats.blocks`. */
-const BLOCK_BYTES = 512;
+import { needsResize } from "./segment-resize.ts";
 
 const TRANSFERS_ABORTED =
   "aborted the backups and snapshot transfers in progress, because they would have filled the disk; use a faster connection, reduce the write rate, or enlarge the volume";
@@ -44,15 +41,4 @@ export function nodeStorage(onCommit: (seconds: number) => void, log: Pick<Event
     requireFreeSpace,
     replaceFile,
   };
-}
-
-/**
- * Whether the last segment does not occupy exactly `bytes`, and a copy of that size fits. Appends to a file that is not
- * preallocated are slower, and fail on a full disk. Such a file results from a sparse copy of the directory, or from a
- * startup on a nearly full disk (reclaim-space.ts). Conversely, that startup needs the space of a segment that is larger.
- */
-function needsResize(file: string, bytes: number): boolean {
-  const { size, blocks } = statSync(file);
-  const isExact = size === bytes && blocks * BLOCK_BYTES >= bytes;
-  return !isExact && freeBytes(path.dirname(file)) >= bytes + SEGMENT_COPY_FLOOR_BYTES;
 }

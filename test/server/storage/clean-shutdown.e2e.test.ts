@@ -91,15 +91,24 @@ test("a startup on a full disk frees the padding of a cleanly closed log, and a 
   await member.assertNothingLost();
 });
 
-test("a startup preallocates the last segment again if a copy has made it sparse", async () => {
-  await using member = await CheckedMember.start();
+test("a startup fills a sparse last segment, unless that would use up the reserve", {
+  skip: withoutVolumes,
+}, async () => {
+  await using volume = await PrivateVolume.create(128);
+  await using member = await CheckedMember.start({ volume });
   await member.put(100);
   assert.equal(await member.process.stop(), 0);
   const segment = lastSegment(member.layout);
+  const allocatedBytes = (): number => statSync(segment).blocks * 512;
   truncateSync(segment, MIB);
   truncateSync(segment, 16 * MIB);
+  volume.fill(19 * MIB);
   await member.restart();
-  assert.ok(statSync(segment).blocks * 512 >= 16 * MIB);
+  assert.ok(allocatedBytes() < 2 * MIB);
+  assert.equal(await member.process.stop(), 0);
+  volume.free();
+  await member.restart();
+  assert.ok(allocatedBytes() >= 16 * MIB);
   await member.assertNothingLost();
 });
 
