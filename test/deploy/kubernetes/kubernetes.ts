@@ -1,16 +1,13 @@
-// Starts a Kubernetes cluster for one test file: the real API server with Keelson as its store, the real controllers
-// and scheduler, and a fake kubelet.
+// Starts a Kubernetes cluster for one test file: the real control plane, and a fake kubelet.
 import assert from "node:assert/strict";
 import { messageOf } from "../../../src/base/index.ts";
-import { KubeApiServer } from "../../etcd/clients/kube-apiserver.ts";
 import { skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
-import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
-import { type Outcome, RunningProgram, runProgram } from "../../support/run-program.ts";
+import { type Outcome, runProgram } from "../../support/run-program.ts";
 import { condaProgram, skipWithout } from "../../support/system-programs.ts";
-import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { type Image, skipWithoutImage } from "../image.ts";
-import { Api } from "./api.ts";
+import type { Api } from "./api.ts";
+import { startControlPlane } from "./control-plane.ts";
 import { Kubelet } from "./node/kubelet.ts";
 import { PodNetwork } from "./node/network.ts";
 import { Storage } from "./node/storage.ts";
@@ -50,29 +47,17 @@ export interface Kubernetes extends AsyncDisposable {
 /** Starts the cluster. Call `enterOwnNetwork` first. */
 export async function startKubernetes(image: Image): Promise<Kubernetes> {
   await using resources = new AsyncDisposableStack();
-  const { promise: failed, reject: onFailure } = Promise.withResolvers<never>();
-  failed.catch(() => {}); // it also rejects during the shutdown
   const network = resources.use(await PodNetwork.create());
-  const store = resources.use(await Cluster.start({ product: "keelson" }));
-  const server = resources.use(await KubeApiServer.start(store, ["--disable-admission-plugins=TaintNodesByCondition"]));
-  const kubeconfig = server.writeKubeconfig();
-  const run = (program: string, ...flags: readonly string[]): void => {
-    const words = [`--kubeconfig=${kubeconfig}`, "--leader-elect=false", "--secure-port=0", ...flags];
-    const running = resources.use(new RunningProgram(condaProgram(program), words, { inheritsEnv: false }));
-    running.ended().then(() => onFailure(new Error(`${program} exited:\n${running.output}`)), onFailure);
-  };
-  const plugins = `--flex-volume-plugin-dir=${temporaryDirectory()}`; // avoids creating the default directory
-  run("kube-controller-manager", `--controllers=${CONTROLLERS}`, plugins);
-  run("kube-scheduler");
-
-  const api = new Api(server, onFailure);
+  const apiServerFlags = ["--disable-admission-plugins=TaintNodesByCondition"];
+  const { server, api, env, failed, onFailure } = resources.use(
+    await startControlPlane({ apiServerFlags, controllers: CONTROLLERS }),
+  );
   const storage = new Storage(api);
   const { certificateFiles } = server;
   const kubelet = resources.use(new Kubelet({ api, image, network, storage, certificateFiles, onFailure }));
   network.serveNames(api);
   await Promise.all([storage.start(onFailure), kubelet.registerNodes()]);
   const owned = resources.move();
-  const env = { KUBECONFIG: kubeconfig, HOME: temporaryDirectory() };
   return { api, kubelet, storage, env, failed, [Symbol.asyncDispose]: () => owned.disposeAsync() };
 }
 

@@ -8,14 +8,18 @@ import type { Release } from "./release.ts";
 const PREFIX = "app/";
 const WRITE_PAUSE_MS = 100;
 const SAMPLE_PAUSE_MS = 400;
+const WAIT_TIMEOUT_MS = 120_000;
 
 export type Access = Pick<ClientOptions, "tls" | "credentials">;
+
+type Observed = Pick<Release, "pods" | "serviceHost">;
 
 export class Witness implements AsyncDisposable {
   /** The keys whose put was acknowledged, in order. */
   readonly acknowledged: string[] = [];
-  readonly #release: Release;
+  readonly #release: Observed;
   readonly #access: Access;
+  readonly #slowdown: number;
   readonly #client: Client;
   /** A client for each pod's address. */
   readonly #samplers = new Map<string, Client>();
@@ -27,9 +31,11 @@ export class Witness implements AsyncDisposable {
   #attempts = 0;
   #isStopped = false;
 
-  constructor(release: Release, access: Access = {}) {
+  /** `slowdown` multiplies the pauses and the timeouts, for members that run under emulation. */
+  constructor(release: Observed, access: Access = {}, { slowdown = 1 } = {}) {
     this.#release = release;
     this.#access = access;
+    this.#slowdown = slowdown;
     this.#client = this.#clientOf(release.serviceHost);
     this.#repeat(WRITE_PAUSE_MS, () => this.#write());
     this.#repeat(SAMPLE_PAUSE_MS, async () => this.#findPods());
@@ -49,24 +55,24 @@ export class Witness implements AsyncDisposable {
    */
   async verify(keys: readonly string[] = this.acknowledged): Promise<readonly bigint[]> {
     const before = this.acknowledged.length;
-    await eventually("another write is acknowledged", () => {
+    await this.#until("another write is acknowledged", () => {
       if (this.acknowledged.length === before) throw this.#lastWriteError;
     });
     const { pods } = this.#release;
     for (const { metadata, status } of pods) {
       const address = status.podIP ?? assert.fail(`${metadata.name} has no address`);
-      await eventually("the pod reports its cluster", () =>
+      await this.#until("the pod reports its cluster", () =>
         [...this.#clusters.values()].some((set) => set.has(address)),
       );
       await using client = this.#clientOf(address);
       const expected = [...keys];
-      const { kvs } = await eventually("the pod serves a read", () => client.get(PREFIX, { prefix: true }));
+      const { kvs } = await this.#until("the pod serves a read", () => client.get(PREFIX, { prefix: true }));
       const present = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
       const lost = expected.filter((key) => !present.has(key));
       assert.deepEqual(lost, [], `${metadata.name} lacks acknowledged writes`);
     }
     assert.ok(this.clusterId);
-    const members = await eventually("the members are listed", () => this.#client.cluster.members());
+    const members = await this.#until("the members are listed", () => this.#client.cluster.members());
     const sorted = members.toSorted((a, b) => a.name.localeCompare(b.name));
     assert.deepEqual(
       sorted.map(({ name }) => name),
@@ -109,7 +115,7 @@ export class Witness implements AsyncDisposable {
   /** Runs `action` in a loop, ignoring RPC errors, because pods may stop at any time. */
   #repeat(pauseMs: number, action: () => Promise<void>): void {
     const loop = async (): Promise<void> => {
-      for (; !this.#isStopped; await delay(pauseMs))
+      for (; !this.#isStopped; await delay(pauseMs * this.#slowdown))
         await action().catch((error: unknown) => {
           if (!(error instanceof RpcError)) throw error;
         });
@@ -117,6 +123,10 @@ export class Witness implements AsyncDisposable {
     const running = loop();
     running.catch(() => {}); // disposing reports it
     this.#loops.push(running);
+  }
+
+  #until<T>(condition: string, attempt: () => T | false | Promise<T | false>): Promise<T> {
+    return eventually(condition, attempt, { timeoutMs: WAIT_TIMEOUT_MS * this.#slowdown });
   }
 
   #clientOf(host: string): Client {

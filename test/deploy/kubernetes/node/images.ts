@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import path from "node:path";
 import packageJson from "../../../../package.json" with { type: "json" };
-import { checkOut } from "../../../releases/releases.ts";
+import { checkOut, type Release } from "../../../releases/releases.ts";
 import { runProgram } from "../../../support/run-program.ts";
 import { condaProgram } from "../../../support/system-programs.ts";
 import type { ContainerOptions } from "../../image.ts";
@@ -12,7 +12,7 @@ let released: Promise<string> | undefined;
 
 /** A checkout of the release 0.2.0, with its programs bundled. */
 export function releasedCheckout(): Promise<string> {
-  released ??= bundle(checkOut("59485f49"));
+  released ??= bundledCheckout("59485f49");
   return released;
 }
 
@@ -33,7 +33,9 @@ export async function withImage(name: string, options: ContainerOptions): Promis
   }
 }
 
-async function bundle(checkout: string): Promise<string> {
+/** Checks out a release, and bundles its programs. */
+export async function bundledCheckout(release: Release): Promise<string> {
+  const checkout = checkOut(release);
   const { status, stderr } = await runProgram(process.execPath, ["scripts/bundle/main.mjs"], { cwd: checkout });
   assert.equal(status, 0, stderr);
   return checkout;

@@ -7,6 +7,7 @@ export interface Pod extends ApiObject {
   readonly status: {
     readonly phase: string;
     readonly podIP?: string;
+    readonly containerStatuses?: readonly { readonly containerID?: string }[];
     readonly conditions?: readonly { readonly type: string; readonly status: string; readonly message?: string }[];
   };
 }
