@@ -81,7 +81,8 @@ async function testUpgradeAndPowerCut(guest: Guest, release: Release): Promise<v
     const [forward = "", read = ""] = commandsOf(new Section("kubernetes", "Run CLI commands").next());
     await using forwarder = new RunningProgram("bash", ["-c", `exec ${forward.replace(/ &$/, "")}`]);
     await forwarder.prints("Forwarding from");
-    const env = { PATH: `${path.dirname(KEELSON)}:${process.env["PATH"]}` };
+    const timeouts = { ETCDCTL_DIAL_TIMEOUT: "1m", ETCDCTL_COMMAND_TIMEOUT: "1m" };
+    const env = { ...timeouts, PATH: `${path.dirname(KEELSON)}:${process.env["PATH"]}` };
     const output = await until("the read succeeds", () => shell(read, { env }));
     assert.ok(output.includes(witness.acknowledged[0] ?? assert.fail("nothing was written")), output);
   });
