@@ -7,7 +7,7 @@ import { decodeKeyValue } from "./key-value.ts";
 import { type DeferredHash, PendingHash } from "./pending-hash.ts";
 import { type Refused, refuse } from "./requests.ts";
 import { revisionKey, revisionOf } from "./revision.ts";
-import { COST, StepBudget } from "./step-budget.ts";
+import { COST, type StepBudget } from "./step-budget.ts";
 import type { Row } from "./storage/engine.ts";
 import type { StoreNumber, StoreState } from "./store-state.ts";
 
@@ -28,7 +28,7 @@ const VISITED_KEYS = 1000;
  * Computes etcd's HashKV in steps: a CRC-32C over the bucket name and all records up to `revision` (0 means the current
  * revision). A record at or below the compaction revision is included only if it is visible at `revision`.
  */
-export function* hashKv(state: StoreState, revision: number, budget = new StepBudget()): Steps<HashKv | Refused> {
+export function* hashKv(state: StoreState, revision: number, budget: StepBudget): Steps<HashKv | Refused> {
   const { compactRevision } = state;
   if (revision > 0 && revision < compactRevision) return refuse("compacted");
   if (revision > state.revision) return refuse("future-revision");

@@ -8,11 +8,8 @@ import type { Steps } from "../../base/index.ts";
 import type { KeyText } from "./bytes.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { COST, type StepBudget } from "./step-budget.ts";
+import { DEFAULT_THRESHOLDS, type StoreThresholds } from "./thresholds.ts";
 
-/** The number of keys to visit between two checks of the step budget. */
-const VISITED_MAX = 500;
-/** The number of paginated reads in the cache. */
-const CACHED_READS_MAX = 256;
 /** A range is not cached if its start and end keys together are longer than this. */
 const BOUNDS_BYTES_MAX = 4096;
 
@@ -24,21 +21,24 @@ interface RangeAtRevision {
 
 export class RangeCounts {
   private readonly index: KeyIndex;
+  private readonly thresholds: StoreThresholds;
   /** The start key and count of each read's latest page, keyed by revision and range end. Least recently used first. */
   private readonly pages = new Map<string, { readonly from: KeyText; readonly count: number }>();
 
-  constructor(index: KeyIndex) {
+  constructor(index: KeyIndex, thresholds = DEFAULT_THRESHOLDS) {
     this.index = index;
+    this.thresholds = thresholds;
   }
 
   /** Counts the keys from `from` (included) to `to` (excluded) that exist at revision `at`. */
   *counting({ from, to, at }: RangeAtRevision, budget: StepBudget): Steps<number> {
+    const keysMax = this.thresholds.rangeBatchKeys;
     let sum = 0;
     for (let rest: KeyText | undefined = from; rest !== undefined; ) {
-      const { count, next } = this.index.count({ from: rest, to }, { at, keysMax: VISITED_MAX });
+      const { count, next } = this.index.count({ from: rest, to }, { at, keysMax });
       sum += count;
       rest = next;
-      if (next !== undefined && budget.spend(VISITED_MAX * COST.visitKey)) yield;
+      if (next !== undefined && budget.spend(keysMax * COST.visitKey)) yield;
     }
     return sum;
   }
@@ -58,7 +58,7 @@ export class RangeCounts {
         : previous.count - (yield* this.counting({ from: previous.from, to: from, at }, budget));
     this.pages.delete(cacheKey); // so that `set` moves it to the end, as the most recently used
     const [oldest] = this.pages.keys();
-    if (oldest !== undefined && this.pages.size >= CACHED_READS_MAX) this.pages.delete(oldest);
+    if (oldest !== undefined && this.pages.size >= this.thresholds.cachedCountsMax) this.pages.delete(oldest);
     this.pages.set(cacheKey, { from, count });
     return count;
   }

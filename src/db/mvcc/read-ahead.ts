@@ -2,8 +2,6 @@
 import { type Revision, revisionKey } from "./revision.ts";
 import type { WriteBuffer } from "./storage/write-buffer.ts";
 
-/** The most records in a batch. */
-export const READ_AHEAD_RECORDS = 64;
 /** A smaller batch is slower than separate reads. */
 const BATCH_RECORDS_MIN = 4;
 

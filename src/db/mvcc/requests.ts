@@ -238,6 +238,6 @@ export interface KeyEvent {
 /** What a command did: its result, and the changes of its revision, in order. */
 export interface Applied {
   readonly result: CommandResult | Refused;
-  /** Empty if there are more than EVENTS_MAX (write-txn.ts): watchers then read them from the history. */
+  /** Empty if there are more than `keptEventsMax` (thresholds.ts): watchers then read them from the history. */
   readonly events: readonly KeyEvent[];
 }

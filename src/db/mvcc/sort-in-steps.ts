@@ -3,21 +3,19 @@
 import type { Steps } from "../../base/index.ts";
 import type { StepBudget } from "./step-budget.ts";
 
-/** The length of the initial runs, each of which is sorted with Array.sort. */
-const RUN = 1024;
 /** The costs of sorting one run and of merging one element, in the units of StepBudget. */
 const RUN_COST = 2000;
 const MERGE_COST = 1;
 
-/** Returns a stably sorted copy of `elements`. It sorts short runs, and then merges them pairwise. */
+/** Returns a stably sorted copy of `elements`. It sorts runs of `runLength`, and then merges them pairwise. */
 export function* sortInSteps<Element>(
   elements: readonly Element[],
   compare: (a: Element, b: Element) => number,
-  budget: StepBudget,
+  { budget, runLength }: { readonly budget: StepBudget; readonly runLength: number },
 ): Steps<readonly Element[]> {
   let runs: (readonly Element[])[] = [];
-  for (let from = 0; from < elements.length; from += RUN) {
-    runs.push(elements.slice(from, from + RUN).sort(compare));
+  for (let from = 0; from < elements.length; from += runLength) {
+    runs.push(elements.slice(from, from + runLength).sort(compare));
     if (budget.spend(RUN_COST)) yield;
   }
   while (runs.length > 1) {

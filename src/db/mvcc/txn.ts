@@ -25,8 +25,6 @@ import { COST, type StepBudget } from "./step-budget.ts";
 import { fetch, newestKey, type StoreState } from "./store-state.ts";
 import type { WriteTxn } from "./write-txn.ts";
 
-/** The number of keys that a comparison visits between two checks of the step budget. */
-const COMPARE_BATCH_KEYS = 100;
 /** The number of keys that `visitsTooMany` visits between two checks of the step budget. */
 const COUNT_BATCH_KEYS = 1000;
 
@@ -107,20 +105,21 @@ function* choose(state: StoreState, { compare, success, failure }: TxnRequest, e
 function* holds(state: StoreState, compare: Compare, { window, budget, visits }: Evaluation): Steps<boolean> {
   const { from, to } = keyInterval(compare.key, compare.rangeEnd);
   const isSingleKey = to === undefined;
+  const keysMax = state.thresholds.compareBatchKeys;
   let isEmpty = true;
   let holdsForAll = true;
   let end = to; // the end of the visited range, which stops just after the first key that fails
   let next: KeyText | undefined = from;
   // Once `visits.max` is exceeded, the result no longer matters, because the transaction will be rejected.
   while (next !== undefined && holdsForAll && visits.compared <= visits.max) {
-    next = state.index.visit({ from: next, to }, { at: window.revision, keysMax: COMPARE_BATCH_KEYS }, (version) => {
+    next = state.index.visit({ from: next, to }, { at: window.revision, keysMax }, (version) => {
       if (!holdsForAll) return;
       visits.compared++;
       isEmpty = false;
       holdsForAll = matches(difference(state, compare, version), compare);
       if (!holdsForAll && !isSingleKey) end = `${version.key}\0`;
     });
-    if (budget.spend(isSingleKey ? COST.visitKey : COMPARE_BATCH_KEYS * COST.readRecord)) yield;
+    if (budget.spend(isSingleKey ? COST.visitKey : keysMax * COST.readRecord)) yield;
   }
   visits.ranges.push({ from, to: end });
   // As in etcd, a missing key compares as zero, but every comparison of its value fails.

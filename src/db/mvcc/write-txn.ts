@@ -20,11 +20,6 @@ import { revisionKey } from "./revision.ts";
 import { COST, type StepBudget } from "./step-budget.ts";
 import { fetch, type StoreState } from "./store-state.ts";
 
-/** A transaction with more changes than this keeps no events in memory. Watchers read them from the history instead. */
-export const EVENTS_MAX = 1000;
-/** The number of keys that `deleteRange` looks up at a time. */
-const DELETE_BATCH_KEYS = 200;
-
 /** The changes of one command, made in steps. Readers see none of them until `finish`, which must always be called. */
 export class WriteTxn {
   private readonly state: StoreState;
@@ -135,9 +130,9 @@ export class WriteTxn {
     const deletesBefore = this.deletes;
     for (let next: KeyText | undefined = from; next !== undefined; ) {
       const keys: KeyText[] = [];
-      const chunk = { at: this.nextRevision, keysMax: DELETE_BATCH_KEYS };
+      const chunk = { at: this.nextRevision, keysMax: this.state.thresholds.deleteBatchKeys };
       next = this.state.index.visit({ from: next, to }, chunk, ({ key }) => keys.push(key));
-      if (this.budget.spend(DELETE_BATCH_KEYS * COST.visitKey)) yield;
+      if (this.budget.spend(chunk.keysMax * COST.visitKey)) yield;
       yield* this.deleteAll(keys, request.prevKv === true ? prevKvs : undefined);
     }
     return { revision: this.revision, deleted: this.deletes - deletesBefore, prevKvs };
@@ -164,7 +159,7 @@ export class WriteTxn {
 
   /**
    * Makes the changes visible as the next revision, and returns their events in order. Returns no events if there are
-   * more than EVENTS_MAX.
+   * more than `keptEventsMax`.
    */
   finish(): readonly KeyEvent[] {
     if (this.changes > 0) this.state.revision = this.nextRevision;
@@ -173,7 +168,7 @@ export class WriteTxn {
   }
 
   private change(type: KeyEvent["type"], key: KeyText, kv: StoredKeyValue): void {
-    const { buffer, index, lessor } = this.state;
+    const { buffer, index, lessor, thresholds } = this.state;
     assert(this.state.revision < this.nextRevision, "a finished transaction changes nothing");
     const revision = { main: this.nextRevision, sub: this.changes };
     buffer.append(revisionKey(revision, type === "put" ? "put" : "tombstone"), kv);
@@ -186,7 +181,7 @@ export class WriteTxn {
       lessor.attach(key, 0n); // detaches the key from its lease
       this.deletes++;
     }
-    if (this.changes > EVENTS_MAX) {
+    if (this.changes > thresholds.keptEventsMax) {
       if (this.events.length > 0) this.events = [];
       return;
     }

@@ -81,8 +81,9 @@ export class AppliedState {
    * index first. Call `replace` next. Throws StoreTooLargeError if the new store still does not fit.
    */
   openingInstead(engine: Engine): Steps<Store> {
-    this.watchable.store.replaced();
-    return openingStore(engine, this.capacityBytes);
+    const { store } = this.watchable;
+    store.replaced();
+    return openingStore(engine, this.capacityBytes, store.thresholds);
   }
 
   /** Switches to a snapshot's store, and deletes the previous store. */

@@ -100,7 +100,7 @@ export class Replica {
     options: ReplicaOptions,
     storage: ReplicaStorage,
     now: number,
-    opened = runAllSteps(recoveringStore(storage)),
+    opened = runAllSteps(recoveringStore(storage, limitsOf(options))),
   ) {
     const { createNode = (...args) => new RaftNode(...args), logger } = options;
     const config = raftConfigOf(options);

@@ -116,7 +116,7 @@ function backupOf(
  */
 function newestStore(engines: EngineDirectory): Store {
   const names = engines.list().filter((name) => engines.hasDatabase(name));
-  const stores = names.map((name) => runAllSteps(openingIntact(engines, name, undefined)));
+  const stores = names.map((name) => runAllSteps(openingIntact(engines, name)));
   const [store] = stores.sort((a, b) => b.appliedIndex - a.appliedIndex);
   if (store === undefined) throw new ServerConfigError("the data directory contains no store");
   return store;

@@ -1,4 +1,5 @@
 // The subset of the configuration that the startup code needs.
+import type { MemberConfig } from "../../db/member/index.ts";
 import type { ServerConfig } from "./server-config.ts";
 
 export type StartConfig = Pick<
@@ -17,4 +18,5 @@ export type StartConfig = Pick<
   | "forceNewCluster"
   | "forceDespiteLeader"
   | "compactionUnderPressure"
->;
+> &
+  Pick<MemberConfig, "replicaLimits">;

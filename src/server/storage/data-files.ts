@@ -8,6 +8,7 @@ import { standingOf } from "../../db/join/index.ts";
 import type { MemberStorage } from "../../db/member/index.ts";
 import {
   asSoleMember,
+  limitsOf,
   nodeIdOf,
   type RecordedMembership,
   type RecoveredStore,
@@ -127,7 +128,8 @@ export async function openDataFiles(
   resources.defer(() => engines.close());
   const logVolume = adapters.separateLogVolume?.(layout);
   const recoveryInput = { wal, recovered, firstMembers, engines, capacityBytes };
-  const opened = await scheduler.runTimeSliced(recoveringStore(recoveryInput));
+  const limits = limitsOf({ limits: config.replicaLimits ?? {} });
+  const opened = await scheduler.runTimeSliced(recoveringStore(recoveryInput, limits));
   const isForced = standingOf(identity, config) === "forcing" && !recovered.created;
   if (isForced) await beginForcing(recordedMembership(opened, recoveryInput));
   const log = isForced ? await forceNewCluster(identity, { disk, wal, recovered }) : recovered;

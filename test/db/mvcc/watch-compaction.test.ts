@@ -4,7 +4,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import {
   type Command,
-  EVENTS_MAX,
+  DEFAULT_THRESHOLDS,
   MemoryEngine,
   Store,
   WatchableStore,
@@ -12,6 +12,7 @@ import {
 } from "../../../src/db/mvcc/index.ts";
 import { command, KEYS } from "./arbitraries.ts";
 
+const { keptEventsMax } = DEFAULT_THRESHOLDS;
 const seed = Number(process.env["KEELSON_SEED"] ?? 20261228);
 const replay = `KEELSON_SEED=${seed} node --test test/db/mvcc/watch-compaction.test.ts`;
 
@@ -55,12 +56,12 @@ function drain(watchable: WatchableStore, stream: WatchStream): (number | string
 
 for (const large of [DELETION, { type: "lease-revoke", id: 1n }] as const) {
   test(`compacting after a large ${large.type} keeps up-to-date watchers but cancels new watchers of that revision`, () => {
-    const { watchable, stream } = watched(EVENTS_MAX + 1);
+    const { watchable, stream } = watched(keptEventsMax + 1);
     for (const each of [large, put("config")]) watchable.apply(each);
     assert.equal(compact(watchable), false);
     const late = watchable.openStream();
     late.watch({ ...CONFIG, startRevision: watchable.store.revision - 1 });
-    assert.deepEqual(drain(watchable, stream), [EVENTS_MAX + 1, 1]);
+    assert.deepEqual(drain(watchable, stream), [keptEventsMax + 1, 1]);
     assert.deepEqual(drain(watchable, late), ["compacted"]);
     assert.equal(compact(watchable), true);
   });
@@ -99,7 +100,7 @@ test("closed watchers and watchers that never catch up stop blocking compaction"
 test(`watchers receive the same events and prevKv values for any announcedEventsMax (${replay})`, () => {
   const step = fc.oneof(command, fc.constantFrom("compact", "sync", "tick"));
   const property = fc.property(fc.array(step, { maxLength: 40, size: "max" }), fc.nat(1), (steps, limit) => {
-    const [deferred, announced] = [limit, EVENTS_MAX].map((announcedEventsMax) => {
+    const [deferred, announced] = [limit, keptEventsMax].map((announcedEventsMax) => {
       const watchable = new WatchableStore(new Store(new MemoryEngine()), { announcedEventsMax });
       const streams = KEYS.slice(3, 6).map((key, at) => {
         const stream = watchable.openStream();

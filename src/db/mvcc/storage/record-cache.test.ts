@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { ABSENT, type StoredKeyValue } from "../key-value.ts";
+import { DEFAULT_THRESHOLDS } from "../thresholds.ts";
 import { RecordCache } from "./record-cache.ts";
 
 const record = (bytes: number): StoredKeyValue => ({ ...ABSENT, value: new Uint8Array(bytes) });
@@ -23,7 +24,7 @@ test("RecordCache returns a record only for its exact revision and sub-revision"
 });
 
 test("RecordCache keeps recently used records and stays within its size limit", () => {
-  const cache = new RecordCache({ bytesMax: 20_000 });
+  const cache = new RecordCache({ ...DEFAULT_THRESHOLDS, recordCacheBytes: 20_000 });
   for (let main = 0; main < 1000; main++) {
     cache.set({ main, sub: 0 }, record(800));
     cache.get({ main: 0, sub: 0 });

@@ -2,12 +2,10 @@
 // cache hit, and would account for half the time of a large range read.
 import type { StoredKeyValue } from "../key-value.ts";
 import type { Revision } from "../revision.ts";
+import { DEFAULT_THRESHOLDS } from "../thresholds.ts";
 
 /** Estimated memory of a record besides its key and value. */
 const OVERHEAD_BYTES = 200;
-const BYTES_MAX = 16_777_216;
-/** Only sub revisions below this limit are cached, so that `main * SUBS_MAX + sub` is a unique cache key. */
-const SUBS_MAX = 4096;
 
 /**
  * Approximates an LRU cache with two generations. New records, and hits in the old generation, are added to the young
@@ -16,17 +14,20 @@ const SUBS_MAX = 4096;
  */
 export class RecordCache {
   private readonly bytesMax: number;
+  /** Only sub revisions below this limit are cached, so that `main * subsMax + sub` is a unique cache key. */
+  private readonly subsMax: number;
   private young = new Map<number, StoredKeyValue>();
   private old = new Map<number, StoredKeyValue>();
   private youngBytes = 0;
 
-  constructor({ bytesMax = BYTES_MAX }: { readonly bytesMax?: number } = {}) {
-    this.bytesMax = bytesMax;
+  constructor({ recordCacheBytes, cachedChangesMax } = DEFAULT_THRESHOLDS) {
+    this.bytesMax = recordCacheBytes;
+    this.subsMax = cachedChangesMax;
   }
 
   get({ main, sub }: Revision): StoredKeyValue | undefined {
-    if (sub >= SUBS_MAX) return undefined;
-    const cacheKey = main * SUBS_MAX + sub;
+    if (sub >= this.subsMax) return undefined;
+    const cacheKey = main * this.subsMax + sub;
     const young = this.young.get(cacheKey);
     if (young !== undefined) return young;
     const old = this.old.get(cacheKey);
@@ -35,9 +36,9 @@ export class RecordCache {
   }
 
   set({ main, sub }: Revision, record: StoredKeyValue): void {
-    const cacheKey = main * SUBS_MAX + sub;
+    const cacheKey = main * this.subsMax + sub;
     // A restore may bump the revision so far that the cache key is no longer exact, and two records would collide.
-    if (sub < SUBS_MAX && Number.isSafeInteger(cacheKey)) this.keep(cacheKey, record);
+    if (sub < this.subsMax && Number.isSafeInteger(cacheKey)) this.keep(cacheKey, record);
   }
 
   private keep(cacheKey: number, record: StoredKeyValue): void {

@@ -6,9 +6,6 @@
 // after which a deletion takes the length of its key plus 10 bytes, outside the heap.
 import type { EncodedEvents, EventsEncoder, EventsResponse, WatcherEvent } from "./watch.ts";
 
-/** After this many events of a revision have been read, the revision counts as long, and further events are encoded. */
-export const LONG_REVISION_EVENTS = 1000;
-
 export class GatheredEvents {
   private readonly encode: EventsEncoder | undefined;
   private readonly events: WatcherEvent[] = [];
@@ -20,7 +17,7 @@ export class GatheredEvents {
     this.encode = encode;
   }
 
-  /** Appends events. `isLong` means that at least LONG_REVISION_EVENTS events of the revision were read earlier. */
+  /** Appends events. `isLong` means that at least `longRevisionEvents` events of the revision were read earlier. */
   add(events: readonly WatcherEvent[], { isLong }: { readonly isLong: boolean }): void {
     if (this.encode === undefined || !isLong) {
       for (const event of events) this.events.push(event);

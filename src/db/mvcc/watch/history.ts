@@ -6,9 +6,6 @@ import type { KeyEvent } from "../requests.ts";
 import { isTombstone, type Revision, revisionKey, revisionOf } from "../revision.ts";
 import { fetch, type StoreState } from "../store-state.ts";
 
-/** A chunk ends after this many bytes. */
-const CHUNK_BYTES = 1_048_576;
-
 /** All changes of one revision, in order. */
 export interface RevisionEvents {
   readonly revision: number;
@@ -32,16 +29,16 @@ export function* eventsBetween(
 }
 
 /**
- * Reads the changes from `from` to the end of revision `to`. Stops after `eventsMax` changes or CHUNK_BYTES bytes. An
- * infinite `eventsMax` disables both limits.
+ * Reads the changes from `from` to the end of revision `to`. Stops after `eventsMax` changes or `historyChunkBytes`.
+ * An infinite `eventsMax` disables both limits.
  */
 export function scanHistory(
-  { buffer }: StoreState,
+  { buffer, thresholds }: StoreState,
   { from, to, eventsMax }: { readonly from: Revision; readonly to: number; readonly eventsMax: number },
 ): HistoryChunk {
   const revisions: { readonly revision: number; readonly events: KeyEvent[] }[] = [];
   let eventsLeft = eventsMax;
-  let bytesLeft = Number.isFinite(eventsMax) ? CHUNK_BYTES : Number.POSITIVE_INFINITY;
+  let bytesLeft = Number.isFinite(eventsMax) ? thresholds.historyChunkBytes : Number.POSITIVE_INFINITY;
   const bounds = { from: revisionKey(from), to: revisionKey({ main: to + 1, sub: 0 }) };
   for (const [rowKey, record] of buffer.range("key", bounds)) {
     const position = revisionOf(rowKey);

@@ -12,8 +12,7 @@ import type { Steps } from "../../../base/index.ts";
 import type { Applied, Command, KeyEvent } from "../requests.ts";
 import type { Revision } from "../revision.ts";
 import type { ApplyingOptions, Store } from "../store.ts";
-import { EVENTS_MAX } from "../write-txn.ts";
-import { GatheredEvents, LONG_REVISION_EVENTS } from "./gathered-events.ts";
+import { GatheredEvents } from "./gathered-events.ts";
 import type { RevisionEvents } from "./history.ts";
 import { HistoryHold } from "./history-hold.ts";
 import { SyncedWatchers } from "./synced-watchers.ts";
@@ -37,7 +36,7 @@ interface Pass {
   readonly gathered: Map<Watcher, GatheredEvents>;
 }
 
-/** `isLong` is true if earlier chunks already had LONG_REVISION_EVENTS events of the revision (gathered-events.ts). */
+/** `isLong` is true if earlier chunks already had `longRevisionEvents` events of the revision (gathered-events.ts). */
 interface RevisionLength {
   readonly isLong: boolean;
 }
@@ -59,7 +58,7 @@ interface WatchLimits {
   readonly streamBytesMax?: number;
   /**
    * The maximum number of events in a revision that is delivered immediately. Watchers read a larger revision from the
-   * history. A value above the default has no effect.
+   * history. A value above the store's `keptEventsMax`, which is the default, has no effect.
    */
   readonly announcedEventsMax?: number;
 }
@@ -82,7 +81,10 @@ export class WatchableStore {
   private hold: HistoryHold;
   private behindListener: () => void = () => undefined;
 
-  constructor(store: Store, { streamBytesMax = 4_194_304, announcedEventsMax = EVENTS_MAX }: WatchLimits = {}) {
+  constructor(
+    store: Store,
+    { streamBytesMax = 4_194_304, announcedEventsMax = store.thresholds.keptEventsMax }: WatchLimits = {},
+  ) {
     this._store = store;
     this.hold = new HistoryHold(store);
     this.streamBytesMax = streamBytesMax;
@@ -270,7 +272,7 @@ export class WatchableStore {
     const { revisions, next } = this._store.scanHistory({ from: pass.from, to: this._store.revision, eventsMax });
     for (const part of revisions) {
       const eventsInEarlierChunks = part.revision === pass.from.main ? pass.from.sub : 0;
-      const isLong = eventsInEarlierChunks >= LONG_REVISION_EVENTS;
+      const isLong = eventsInEarlierChunks >= this._store.thresholds.longRevisionEvents;
       this.gather(pass, part, { isLong });
       const isComplete = part.revision !== next?.main;
       if (isComplete) this.deliverGathered(pass, part.revision, { isLong });

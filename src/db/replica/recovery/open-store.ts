@@ -1,7 +1,7 @@
 // A memory limit for opening a store. Without it, Node or the kernel would kill the process without naming the cause.
 
 import type { Steps } from "../../../base/index.ts";
-import { type Engine, Store } from "../../mvcc/index.ts";
+import { type Engine, Store, type StoreThresholds } from "../../mvcc/index.ts";
 
 const MIB = 1024 * 1024;
 
@@ -22,9 +22,13 @@ export class StoreTooLargeError extends Error {
  * Opens the store in `engine`, in steps. Throws StoreTooLargeError if its keys need more than `capacityBytes` of
  * memory. Errors from Store.opening are passed on.
  */
-export function* openingStore(engine: Engine, capacityBytes = Number.POSITIVE_INFINITY): Steps<Store> {
+export function* openingStore(
+  engine: Engine,
+  capacityBytes = Number.POSITIVE_INFINITY,
+  thresholds?: StoreThresholds,
+): Steps<Store> {
   // For a store that does not fit, Store.opening returns only the amount of memory that it would need.
-  const storeOrSize = yield* Store.opening(engine, capacityBytes);
+  const storeOrSize = yield* Store.opening(engine, capacityBytes, thresholds);
   if (storeOrSize instanceof Store) return storeOrSize;
   throw new StoreTooLargeError({ memoryBytes: storeOrSize.memoryBytes, capacityBytes });
 }

@@ -2,7 +2,7 @@
 
 import type { Steps } from "../../../base/index.ts";
 import type { HardState, InitialState, LogIndex, Term } from "../../../raft/index.ts";
-import { type Engine, findingDamage, type Store } from "../../mvcc/index.ts";
+import { type Engine, findingDamage, type Store, type StoreThresholds } from "../../mvcc/index.ts";
 import { CorruptionError, type Recovered, StorageError } from "../../wal/index.ts";
 import type { Engines } from "../engines.ts";
 import { firstMembership, type ReplicaStorage } from "../options.ts";
@@ -22,12 +22,10 @@ export interface RecoveredStore {
  * if the store or the log has lost durable data, StoreTooLargeError if the store does not fit in memory, and
  * StorageError otherwise.
  */
-export function* recoveringStore({
-  recovered,
-  engines,
-  firstMembers,
-  capacityBytes,
-}: Omit<ReplicaStorage, "wal">): Steps<RecoveredStore> {
+export function* recoveringStore(
+  { recovered, engines, firstMembers, capacityBytes }: Omit<ReplicaStorage, "wal">,
+  thresholds?: StoreThresholds,
+): Steps<RecoveredStore> {
   const ref = snapshotRefOf(recovered);
   // Without a snapshot, the member still uses its first engine, which is created if it does not exist yet.
   const engine = ref?.engine ?? FIRST_ENGINE;
@@ -36,7 +34,7 @@ export function* recoveringStore({
   const otherEngines = (): readonly string[] => engines.list().filter((name) => name !== engine && isEngineName(name));
   // On a full disk, opening the store may need the space of unfinished copies. A complete one may be the last good copy.
   for (const name of otherEngines()) engines.removeUnfinished?.(name);
-  const store = yield* openingIntact(engines, engine, capacityBytes);
+  const store = yield* openingIntact(engines, engine, { capacityBytes, thresholds });
   const lastApplied = checkedLastApplied(store, { engine, ref, recovered });
   engines.markVerified?.(engine);
   for (const name of otherEngines()) engines.remove(name);
@@ -60,16 +58,26 @@ export function lastRecoveredIndex({ entries, snapshot }: Recovered): LogIndex {
   return entries.at(-1)?.index ?? snapshot?.lastIncludedIndex ?? 0;
 }
 
+interface OpeningOptions {
+  /** See ReplicaStorage.capacityBytes. */
+  readonly capacityBytes?: number | undefined;
+  readonly thresholds?: StoreThresholds | undefined;
+}
+
 /**
  * Opens the store. An unexpected error becomes a CorruptionError only if a scan of the rows confirms the corruption,
  * because that error can trigger the member's automatic replacement. Without the scan, a buggy release that cannot open
  * intact stores would cause one member after another to be replaced.
  */
-export function* openingIntact(engines: Engines, name: string, capacityBytes: number | undefined): Steps<Store> {
+export function* openingIntact(
+  engines: Engines,
+  name: string,
+  { capacityBytes, thresholds }: OpeningOptions = {},
+): Steps<Store> {
   if (engines.prefetching !== undefined) yield* engines.prefetching(name);
   const engine = engines.open(name);
   try {
-    return yield* openingStore(engine, capacityBytes);
+    return yield* openingStore(engine, capacityBytes, thresholds);
   } catch (error) {
     if (isExplained(error)) throw error;
     yield* verifyingRows(engine, name);
