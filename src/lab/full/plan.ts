@@ -5,6 +5,7 @@ import type { ClientOptions } from "../../client/index.ts";
 import { PAGE_SIZES, type PageSizes } from "../../client/internal/index.ts";
 import { type ApiOptions, TokenExpiry } from "../../db/api/index.ts";
 import type { SeedOptions } from "../engine/index.ts";
+import { randomThresholds } from "../simulator/index.ts";
 import type { RunUser } from "./users.ts";
 
 /** The activities that apps run in addition to key-value calls, and the probability that a seed includes each. */
@@ -163,7 +164,10 @@ export function generatePlan(seed: string, size: number | undefined): RunPlan {
       hasSecret: random.chance(0.15),
       freeSpace: !isFaultFree && new Prng(`${seed}/free space`).chance(0.3) ? VARYING_SPACE : undefined,
       config: {
-        replicaLimits: randomReplicaLimits(random, { isLarge, shortage }),
+        replicaLimits: {
+          ...randomReplicaLimits(random, { isLarge, shortage }),
+          ...randomThresholds(new Prng(`${seed}/thresholds`)),
+        },
         electionTimeoutMs: isFaultFree || random.chance(0.4) ? 1000 : 500,
         corruptCheckMs: random.chance(0.1) ? 2000 : 0,
         // This check rejects membership changes in a leader's first 5 s, so in a short run no change would overlap a

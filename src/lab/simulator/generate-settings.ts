@@ -22,6 +22,7 @@
 import { Prng } from "../../base/index.ts";
 import { NEWEST_VERSION } from "../../db/replica/index.ts";
 import { randomFreeSpace } from "./database/free-space.ts";
+import { randomThresholds } from "./database/thresholds.ts";
 import { logUniform } from "./faults/distributions.ts";
 import {
   type ClientSettings,
@@ -57,7 +58,8 @@ export function generateSettings(seed: string, { system, voters }: FixedSettings
       : randomCoreSettings(prng, seed);
   const settings = withCalls(new Prng(`${seed}/call rates`), withDeathNotices(new Prng(`${seed}/deaths`), base));
   const withLimits = withStorageLimits(new Prng(`${seed}/storage limits`), settings);
-  const limited = withLaggingFollowers(new Prng(`${seed}/lagging followers`), withLimits);
+  const lagging = withLaggingFollowers(new Prng(`${seed}/lagging followers`), withLimits);
+  const limited = withSmallThresholds(new Prng(`${seed}/thresholds`), lagging);
   const isSingleMember = system === "members" && new Prng(`${seed}/single member`).chance(0.1);
   const size = voters ?? (isSingleMember ? 1 : undefined);
   return size === undefined ? limited : resized(limited, size);
@@ -78,6 +80,13 @@ function withStorageLimits(prng: Prng, settings: RunSettings): RunSettings {
     ...settings,
     database: { ...database, limits, ...(prng.chance(0.3) && { freeSpace: randomFreeSpace(prng) }) },
   };
+}
+
+/** Lowers a random subset of the store's batch and cache sizes, to the same values on all members. */
+function withSmallThresholds(prng: Prng, settings: RunSettings): RunSettings {
+  const { database } = settings;
+  if (database === undefined) return settings;
+  return { ...settings, database: { ...database, limits: { ...database.limits, ...randomThresholds(prng) } } };
 }
 
 /**

@@ -13,6 +13,7 @@ export { describeCommand } from "./database/commands.ts";
 export type { DatabaseSystem } from "./database/database-system.ts";
 export { type FreeSpaceCycle, freeBytesAt } from "./database/free-space.ts";
 export type { PendingCallbacks, SimulatedMember } from "./database/member.ts";
+export { randomThresholds } from "./database/thresholds.ts";
 export { EventQueue } from "./event-queue.ts";
 export {
   type ExhaustiveProgress,

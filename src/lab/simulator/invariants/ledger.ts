@@ -1,7 +1,7 @@
 // The ledger: the changes of every revision, as reported by the first member that had it. All other members must report
 // the same, and reads of past revisions must agree with it.
 import { countWhile, decodeText, type Prng } from "../../../base/index.ts";
-import type { KeyEvent, Store, StoredKeyValue } from "../../../db/mvcc/index.ts";
+import type { KeyEvent, RangeRequest, Store, StoredKeyValue } from "../../../db/mvcc/index.ts";
 import type { RuleName } from "../../rules/index.ts";
 import { FIRST_KEY_OF_CALLS } from "../calls/call.ts";
 import { RuleBroken } from "../violation.ts";
@@ -112,9 +112,13 @@ export class Ledger {
     if (!("kvs" in found)) throwViolation("what was not compacted can be read", `revision ${at}: ${found.refused}`);
     const difference = firstDifference(expected, found.kvs, { isSame: isSameKv, lineOf: formatKv });
     if (difference !== undefined) throwViolation("reads of the past see the past", `at revision ${at}: ${difference}`);
-    const counted = store.range({ ...ALL_KEYS, revision: at, countOnly: true });
-    if ("count" in counted && counted.count === expected.length) return;
-    throwViolation("reads of the past see the past", `at revision ${at} the count of keys is not ${expected.length}`);
+    requireCount(store, { ...ALL_KEYS, revision: at, countOnly: true }, expected.length);
+    // The store derives the count of a page from that of the previous page.
+    for (const position of [0, expected.length >> 1]) {
+      const key = expected[position]?.key;
+      if (key !== undefined)
+        requireCount(store, { ...ALL_KEYS, key, revision: at, limit: 1 }, expected.length - position);
+    }
   }
 
   #inOrderOfKeys(): readonly (readonly Version[])[] {
@@ -223,6 +227,13 @@ function firstDifference<Item>(
   }
   const extra = found[expected.length];
   return extra === undefined ? undefined : `unexpected "${lineOf(extra)}"`;
+}
+
+function requireCount(store: Store, request: RangeRequest, expected: number): void {
+  const found = store.range(request);
+  if ("count" in found && found.count === expected) return;
+  const detail = `at revision ${request.revision} the count of keys from "${decodeText(request.key)}" is not ${expected}`;
+  throwViolation("reads of the past see the past", detail);
 }
 
 function requireRefused(store: Store, { at, reason }: { readonly at: number; readonly reason: string }): void {

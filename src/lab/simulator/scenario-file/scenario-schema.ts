@@ -1,5 +1,6 @@
 // The schema of scenario files: every field with its type and range. Unknown fields are errors.
 import * as z from "zod";
+import type { StoreThresholds } from "../../../db/mvcc/index.ts";
 import { boundaries, type HoldableType, REQUEST_OF } from "../faults/decisions.ts";
 import { defaultDatabase } from "../scenario.ts";
 import { callRequest } from "./call-schema.ts";
@@ -137,7 +138,26 @@ const ids = z
   .min(1);
 
 const limit = integerBetween(0, Number.MAX_SAFE_INTEGER).optional();
+const threshold = count.optional();
+const thresholds = {
+  rangeBatchKeys: threshold,
+  rangeChunkKeys: threshold,
+  readAheadRecords: threshold,
+  sortRunKeys: threshold,
+  compareBatchKeys: threshold,
+  deleteBatchKeys: threshold,
+  readStepUnits: threshold,
+  cachedCountsMax: threshold,
+  cachedRangeKeysMax: threshold,
+  cachedChangesMax: threshold,
+  recordCacheBytes: threshold,
+  largeRowBytes: threshold,
+  keptEventsMax: threshold,
+  historyChunkBytes: threshold,
+  longRevisionEvents: threshold,
+} satisfies Record<keyof StoreThresholds, unknown>;
 const limits = z.strictObject({
+  ...thresholds,
   pendingProposalsMax: limit,
   pendingBytesMax: limit,
   quotaBytes: limit,
