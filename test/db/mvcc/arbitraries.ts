@@ -6,8 +6,10 @@ import {
   checkTxn,
   type RangeRequest,
   type RequestOp,
+  type StoreThresholds,
   type TxnRequest,
 } from "../../../src/db/mvcc/index.ts";
+import { SMALL_THRESHOLDS } from "../../../src/lab/simulator/database/thresholds.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
 export const KEYS = ["a", "a\0", "aa", "ab", "b", "b\xff", "c", "\xff", "long".repeat(30)].map(bytes);
@@ -201,4 +203,48 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       checkpoints: fc.array(fc.record({ id: leaseId, remainingSeconds: fc.nat(50) }), { maxLength: 2 }),
     }),
   },
+);
+
+/** Small values for a subset of the store's thresholds. */
+export const smallThresholds: fc.Arbitrary<Partial<StoreThresholds>> = fc.record(
+  Object.fromEntries(Object.entries(SMALL_THRESHOLDS).map(([name, values]) => [name, fc.constantFrom(...values)])),
+  { requiredKeys: [] },
+);
+
+/** A range that covers most keys. */
+const wideRange = { key: fc.constantFrom(...KEYS.slice(0, 3)), rangeEnd: fc.constantFrom(bytes("\0"), bytes("d")) };
+
+/** A read of most keys, at the current revision and without filters. */
+export const wideRangeRequest: fc.Arbitrary<RangeRequest> = fc.record(
+  {
+    ...wideRange,
+    limit: fc.nat(8),
+    sortOrder: fc.constantFrom("none" as const, "ascend" as const, "descend" as const),
+    sortTarget: fc.constantFrom("key" as const, "key" as const, "mod" as const, "value" as const),
+  },
+  { ...optional, requiredKeys: ["key", "rangeEnd"] },
+);
+
+/** A comparison of most keys, which often fails for only one of them. */
+const wideCompare: fc.Arbitrary<Compare> = fc.oneof(
+  fc.record({ ...wideRange, result: fc.constant("not-equal"), target: fc.constant("value"), operand: value }),
+  fc.record({ ...wideRange, result: fc.constant("not-equal"), target: fc.constant("version"), operand: fc.nat(4) }),
+);
+
+const manyPuts = fc
+  .uniqueArray(fc.record({ key, value }), { minLength: 3, selector: (request) => request.key })
+  .map((requests) => requests.map((request): RequestOp => ({ type: "put", request })));
+
+const wideRead = wideRangeRequest.map((request): RequestOp[] => [{ type: "range", request }]);
+
+/** A command that changes, compares or deletes most keys. */
+export const wideCommand: fc.Arbitrary<Command> = fc.oneof(
+  {
+    weight: 5,
+    arbitrary: fc.record({
+      type: fc.constant("txn" as const),
+      request: fc.record({ compare: fc.array(wideCompare, { maxLength: 1 }), success: manyPuts, failure: wideRead }),
+    }),
+  },
+  fc.record({ type: fc.constant("delete-range" as const), request: fc.record({ ...wideRange, prevKv: fc.boolean() }) }),
 );
