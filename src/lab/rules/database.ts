@@ -106,6 +106,10 @@ export const DATABASE_RULES = {
   "a member catches up under writes": {
     meaning: "A returning member needs only one snapshot, and catches up while writes continue.",
   },
+  "a member catches up after lost messages": {
+    meaning:
+      "A member that loses messages while it receives entries from the leader's WAL catches up without further writes.",
+  },
   "the log names the first members": {
     meaning: "A leader records the initial members in the log, so that the membership can change.",
   },

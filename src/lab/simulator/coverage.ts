@@ -123,6 +123,7 @@ const databaseSituations = [
   "store taken over from the leader",
   "catch-up under writes",
   "catch-up under writes with a small log",
+  "link cut during a replay from the WAL",
   "catch-up overrun: size",
   "catch-up overrun: store",
   "catch-up overrun: disk",

@@ -104,10 +104,12 @@ function withLaggingFollowers(prng: Prng, settings: RunSettings): RunSettings {
   };
   // The log is compacted only as far as the store is durable, and only whole segments are retained.
   const disk = { flushMs: prng.pick([0, 50]), segmentBytes: prng.pick([2048, 4096, 16_384]) };
+  const laggingFollower = prng.pick([0.5, 2]) * ELECTION_MS;
+  const checks = prng.chance(0.4) ? { checksLossyReplay: true } : {};
   return {
     ...settings,
-    database: { ...database, ...disk, limits, version: NEWEST_VERSION, knowsVersions: true },
-    rates: { ...settings.rates, laggingFollower: prng.pick([0.5, 2]) * ELECTION_MS },
+    database: { ...database, ...disk, ...checks, limits, version: NEWEST_VERSION, knowsVersions: true },
+    rates: { ...settings.rates, laggingFollower },
   };
 }
 

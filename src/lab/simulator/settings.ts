@@ -107,6 +107,8 @@ export interface DatabaseSettings {
   readonly knowsVersions?: boolean;
   /** The liveness phase also checks that a follower catches up with one snapshot while writes continue. */
   readonly checksCatchUp?: boolean;
+  /** It also checks that a follower catches up although messages are lost while the leader replays its WAL. */
+  readonly checksLossyReplay?: boolean;
 }
 
 /** The mean interval between events of each kind, cluster-wide, in virtual ms. An absent kind never occurs. */

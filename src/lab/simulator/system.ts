@@ -5,6 +5,7 @@ import type { TraceEntry } from "../trace/index.ts";
 import type { ClientHistory } from "./clients/history.ts";
 import type { Action, UntimedAction } from "./faults/decisions.ts";
 import type { MachineIdentity, SimulatedMachine } from "./machine/machine.ts";
+import type { SimulatedNetwork } from "./network/network.ts";
 import type { Rates } from "./settings.ts";
 
 /** The parts of a run that depend on the system under test. */
@@ -70,6 +71,7 @@ export interface ChaosPorts {
 /** The part of the simulation that the final checks use. */
 export interface QuiescingWorld {
   readonly leader: SimulatedMachine | undefined;
+  readonly network: Pick<SimulatedNetwork<never>, "partition">;
   /** Restarts all nodes that stayed faulty, and heals all links. */
   restoreAll(): void;
   /** Runs for `duration` virtual ms, or until `done` holds. Returns whether it held. */

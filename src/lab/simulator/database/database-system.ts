@@ -23,7 +23,7 @@ import type { Environment, MachineIdentity, SimulatedMachine } from "../machine/
 import { belongsTo } from "../quorums.ts";
 import { type DatabaseSettings, electionMs } from "../settings.ts";
 import type { ChaosPorts, QuiescingWorld, StoreContents, System, SystemFaults } from "../system.ts";
-import { checkCatchUp } from "./catch-up.ts";
+import { checkCatchUp, checkLossyReplay } from "./catch-up.ts";
 import { attributesOf, describeCommand } from "./commands.ts";
 import { memberContents } from "./contents.ts";
 import { DatabaseChaos } from "./database-chaos.ts";
@@ -196,6 +196,10 @@ export class DatabaseSystem implements System, MemberListener {
     quiesce(world, this.members, this.#world.seed);
     if (this.#settings.checksCatchUp === true) {
       checkCatchUp(world, this.members, this.#world);
+      quiesce(world, this.members, this.#world.seed);
+    }
+    if (this.#settings.checksLossyReplay === true) {
+      checkLossyReplay(world, this.members, this.#world);
       quiesce(world, this.members, this.#world.seed);
     }
     // A lease may still expire while the watchers catch up.

@@ -204,6 +204,7 @@ const database = z.strictObject({
   requestTimeoutMs: ms.optional(),
   version: integerBetween(1, defaultDatabase.version).optional(),
   checksCatchUp: z.boolean().optional(),
+  checksLossyReplay: z.boolean().optional(),
   knowsVersions: z.boolean().optional(),
 });
 
