@@ -1,5 +1,6 @@
 // The events of a replica, for metrics. The replica has no clock, so an observer times them itself.
 import type { NodeId } from "../../raft/index.ts";
+import type { LeaseId } from "../mvcc/index.ts";
 import type { MemberCommand, MemberCommandResult } from "./commands/member-command.ts";
 
 /** The transfer of a store between the leader and a follower. `peer` is the remote member. */
@@ -42,7 +43,9 @@ export interface ReplicaObserver {
   /** A put has granted its key a lease. */
   leaseGrantedByPut?(ttlSeconds: number): void;
   /** This leader has renewed a lease. */
-  leaseRenewed?(): void;
+  leaseRenewed?(lease: LeaseId): void;
+  /** This leader considers a lease expired, and has appended its revocation as the last entry of the log. */
+  revocationProposed?(lease: LeaseId): void;
   /** This leader has revoked `count` expired leases. */
   leaseExpired?(count: number): void;
   /** A snapshot is about to be saved, so that the log can be compacted. */

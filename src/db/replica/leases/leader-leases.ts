@@ -66,7 +66,7 @@ export interface LeaseSettings {
 
 /** The parts of the replica that LeaderLeases acts on. */
 export interface LeaseActions {
-  readonly observer: Pick<ReplicaObserver, "leaseRenewed" | "leaseExpired">;
+  readonly observer: Pick<ReplicaObserver, "leaseRenewed" | "revocationProposed" | "leaseExpired">;
   readonly clusterClock: Pick<ClusterClock, "state">;
   store(): Store;
   /** Appends a command to the log. Returns false if the command was rejected. */
@@ -390,7 +390,7 @@ export class LeaderLeases {
       return { id, grantedSeconds: ttlSeconds, remainingSeconds: Math.floor(Math.max(0, expiresAt - now) / 1000) };
     }
     this.clock?.renew(id, Math.max(expiresAt, now + 1000 * ttlSeconds));
-    this.actions.observer.leaseRenewed?.();
+    this.actions.observer.leaseRenewed?.(id);
     return { id, grantedSeconds: ttlSeconds, remainingSeconds: ttlSeconds };
   }
 
@@ -412,6 +412,7 @@ export class LeaderLeases {
       if (!this.actions.append({ type: "lease-revoke", id, by: "cluster" }, now)) return;
       this.expired.shift();
       this.revocations.push(this.node.lastIndex);
+      this.actions.observer.revocationProposed?.(id);
       this.actions.observer.leaseExpired?.(1);
     }
   }

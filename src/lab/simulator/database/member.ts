@@ -85,6 +85,10 @@ export interface ProcessObserver {
   received(member: SimulatedMember, message: PeerMessage): void;
   /** Called when the Raft node has appended a command at `index`, or has rejected it if `index` is undefined. */
   proposed(member: SimulatedMember, command: Uint8Array, index: LogIndex | undefined): void;
+  /** See ReplicaObserver.leaseRenewed. */
+  leaseRenewed(member: SimulatedMember, lease: bigint): void;
+  /** See ReplicaObserver.revocationProposed. */
+  revocationProposed(member: SimulatedMember, lease: bigint): void;
   /** Called with the effects of each event loop iteration. */
   onEffects(member: SimulatedMember, effects: Effects): void;
 }
@@ -259,6 +263,8 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
       limitReached: (limit) => coverage.increment(`limit reached: ${limit}`),
       catchUpOverrun: (_follower, { kind }) =>
         coverage.increment(`catch-up overrun: ${kind === "memory" ? "size" : kind}`),
+      leaseRenewed: (lease) => this.#observer?.leaseRenewed(this, lease),
+      revocationProposed: (lease) => this.#observer?.revocationProposed(this, lease),
       logUnreadable: () => coverage.increment("retained log unreadable"),
       snapshotDoesNotFit: () => coverage.increment("snapshot rejected for lack of disk space"),
     };

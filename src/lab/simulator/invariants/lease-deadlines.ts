@@ -1,5 +1,5 @@
-// Checks that leases do not expire late: a leader must propose each revocation by a deadline. lease-rules.ts checks
-// that they do not expire early.
+// Checks a leader's decisions about leases: it must propose each revocation by a deadline, and not before the lease has
+// had its time. lease-rules.ts checks what the holders of leases observe.
 //
 // Problem: in real time there is no tight bound. A leader may be paused, its disk may be slow, and without a quorum it
 // commits nothing. A bound that allows for all of that also allows a lease that lives twice as long as it should.
@@ -33,10 +33,13 @@
 // The lease of a key with a TTL has its own rules (key-lease-rules.ts). If it becomes an ordinary lease, it has at most
 // its TTL left, and that TTL is at least one and a half election timeouts.
 //
-// Checkpoints limit a lease's lifetime across leader changes, so they are checked too: each must be on time, and must
-// not record more remaining time than the deadline allows.
-import type { Lease, LeaseCheckpoint, LeaseId } from "../../../db/mvcc/index.ts";
-import { decodeProposal, type ReplicaLimits } from "../../../db/replica/index.ts";
+// The earliest time for a revocation is calculated like the deadline, but without the extensions for pending renewals
+// and pauses. A revocation before that time is a violation even if no holder relies on the lease at that moment.
+//
+// Checkpoints limit a lease's lifetime across leader changes, so they are checked too: each must be on time, and the
+// remaining time that it records must lie between the earliest time and the deadline.
+import { hasTtl, type Lease, type LeaseCheckpoint, type LeaseId } from "../../../db/mvcc/index.ts";
+import { decodeProposal, type MemberCommand, type ReplicaLimits } from "../../../db/replica/index.ts";
 import type { LogIndex, Term } from "../../../raft/index.ts";
 import type { MemberIncarnation } from "../database/member.ts";
 import type { ModelLog } from "../model/model-log.ts";
@@ -52,6 +55,8 @@ interface DeadlineSettings extends Pick<ReplicaLimits, "leaseBatchSize" | "lease
 /** The expected timing of one lease, in ms of the leader's clock. */
 interface TimedLease {
   readonly ttlMs: number;
+  /** The leader must propose the revocation between these two times. */
+  earliest: number;
   deadline: number;
   checkpointDue: number;
   /** The indexes of the last checkpoint and the last revocation that this leader has appended, or 0 if none. */
@@ -92,6 +97,8 @@ export class LeaseDeadlines {
   /** The revocations that this leader has appended, and when Raft last rejected one. */
   readonly #revocations: { readonly id: LeaseId; readonly index: LogIndex }[] = [];
   #refusedAt: number | undefined;
+  /** The leases that this leader has found expired, by the index of their revocation. */
+  readonly #expired = new Map<LogIndex, TimedLease>();
 
   constructor(leader: MemberIncarnation, log: ModelLog, settings: DeadlineSettings) {
     this.term = leader.node.term;
@@ -130,6 +137,34 @@ export class LeaseDeadlines {
       if (lease !== undefined) lease.deadline = Math.max(lease.deadline, now + lease.ttlMs);
       if (this.#canAnswer(renewal, { appliedIndex: appliedBefore, now })) this.#renewals.delete(id);
     }
+  }
+
+  /** Records that the leader has granted a renewal. */
+  renewed(id: LeaseId, now: number): void {
+    this.#advance(now);
+    const lease = this.#leases.get(id);
+    if (lease !== undefined) lease.earliest = Math.max(lease.earliest, now + lease.ttlMs);
+  }
+
+  /** Checks that a lease whose revocation the leader has just appended exists, and has had its time. Throws RuleBroken. */
+  checkExpired(id: LeaseId, now: number): void {
+    this.#advance(now);
+    const lease = this.#leases.get(id);
+    if (lease === undefined) this.#throwEarlyRevocation(id, "does not exist");
+    const leftMs = lease.earliest - now;
+    if (leftMs > ROUNDING_MS) this.#throwEarlyRevocation(id, `has ${Math.ceil(leftMs)} ms left by its clock`);
+    this.#expired.set(this.#leader.node.lastIndex, lease);
+  }
+
+  /** Checks that a revocation for expiry applies to the expired lease, and not to a newer lease with the same ID. */
+  #checkSameLease(id: LeaseId, index: LogIndex): void {
+    const expired = this.#expired.get(index);
+    if (expired !== undefined && expired !== this.#leases.get(id))
+      this.#throwEarlyRevocation(id, `was granted again before entry ${index}`);
+  }
+
+  #throwEarlyRevocation(id: LeaseId, problem: string): never {
+    violated("no lease ends early", `the leader of term ${this.term} revokes lease ${id}, which ${problem}`);
   }
 
   /** Checks that no revocation and no checkpoint is overdue. Throws RuleBroken. */
@@ -221,10 +256,15 @@ export class LeaseDeadlines {
       for (const lease of this.#leases.values()) lease.isBlocked = false;
     }
     if (command?.type === "lease-grant") this.#trackLease(command, { leftMs: 1000 * command.ttlSeconds, now });
-    if (command?.type === "lease-revoke") this.#leases.delete(command.id);
+    if (command?.type === "lease-revoke") {
+      this.#checkSameLease(command.id, index);
+      this.#leases.delete(command.id);
+    }
     for (const lease of state.leases) {
       if (lease.deadlineMs !== undefined || this.#leases.has(lease.id)) continue;
-      this.#trackLease(lease, { leftMs: 1000 * this.#effectiveTtl(lease) + 1, now });
+      const ttlMs = 1000 * this.#effectiveTtl(lease);
+      const leftMsMin = mayKeepDeadline(command, lease.id, this.#log.at(index - 1).state.leases) ? 0 : ttlMs;
+      this.#trackLease(lease, { leftMs: ttlMs + 1, leftMsMin, now });
     }
   }
 
@@ -242,12 +282,13 @@ export class LeaseDeadlines {
 
   #trackLease(
     { id, ttlSeconds }: Pick<Lease, "id" | "ttlSeconds">,
-    { leftMs, now }: { readonly leftMs: number; readonly now: number },
+    { leftMs, leftMsMin = leftMs, now }: { readonly leftMs: number; readonly leftMsMin?: number; readonly now: number },
   ): void {
     const { leaseCheckpointMs } = this.#settings;
     const ttlMs = 1000 * this.#effectiveTtl({ ttlSeconds });
     const checkpointDue = 1000 * ttlSeconds > leaseCheckpointMs ? now + leaseCheckpointMs : Number.POSITIVE_INFINITY;
-    this.#leases.set(id, { ttlMs, deadline: now + leftMs, checkpointDue, checkpointIndex: 0, revocationIndex: 0 });
+    const times = { earliest: now + leftMsMin, deadline: now + leftMs };
+    this.#leases.set(id, { ttlMs, ...times, checkpointDue, checkpointIndex: 0, revocationIndex: 0 });
   }
 
   #revocationProposed(id: LeaseId, { index, now }: Proposal): void {
@@ -264,6 +305,13 @@ export class LeaseDeadlines {
     // 0 removes the checkpoint.
     if (remainingSeconds === 0) return;
     lease.checkpointDue = now + this.#settings.leaseCheckpointMs;
+    const leftMs = lease.earliest - now;
+    if (1000 * remainingSeconds < leftMs - ROUNDING_MS) {
+      violated(
+        "no lease ends early",
+        `a checkpoint records ${remainingSeconds} s for lease ${id}, but at least ${Math.floor(leftMs)} ms remain`,
+      );
+    }
     const secondsMax = Math.max(1, Math.ceil((lease.deadline - now + ROUNDING_MS) / 1000));
     if (remainingSeconds <= secondsMax) return;
     violated(
@@ -271,6 +319,15 @@ export class LeaseDeadlines {
       `a checkpoint records ${remainingSeconds} s for lease ${id}, but at most ${secondsMax} s remain`,
     );
   }
+}
+
+/**
+ * Whether a lease that a command has made ordinary may be a key lease that a put has converted. Such a lease keeps its
+ * deadline, whereas a new lease and a renewed key lease get their full TTL.
+ */
+function mayKeepDeadline(command: MemberCommand | undefined, id: LeaseId, leasesBefore: readonly Lease[]): boolean {
+  if (command?.type !== "put" && command?.type !== "txn") return false;
+  return hasTtl(command) || leasesBefore.some((lease) => lease.id === id);
 }
 
 interface Proposal {

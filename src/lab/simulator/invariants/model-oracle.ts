@@ -95,6 +95,14 @@ export class ModelOracle implements DatabaseObserver {
     this.#keyLeases.proposed(member, command, index);
   }
 
+  leaseRenewed(member: SimulatedMember, lease: bigint): void {
+    this.#deadlinesOf(member)?.renewed(lease, member.clock);
+  }
+
+  revocationProposed(member: SimulatedMember, lease: bigint): void {
+    this.#deadlinesOf(member)?.checkExpired(lease, member.clock);
+  }
+
   onRenewalRequest({ running }: SimulatedMember, request: RequestId, lease: bigint): void {
     if (running !== undefined) this.#checkStateOf(running).renewals.set(request, lease);
   }
