@@ -75,6 +75,10 @@ export const DATABASE_RULES = {
     meaning:
       "The leader proposes revoking a lease on the first Raft timer tick after the lease expires, unless too many revocations are in flight.",
   },
+  "cluster time follows the leader's clock": {
+    meaning:
+      "Within a term, the timestamps that set and expire the TTLs of keys advance exactly as the leader's clock does.",
+  },
   "long leases are checkpointed": {
     meaning: "The leader regularly writes the remaining TTL of a long lease to the log.",
   },

@@ -2,6 +2,7 @@
 // the timestamp itself.
 //
 // - Not early: at least the TTL passes between the put and the expiry of its lease, measured by the fastest clock.
+//   That bound is loose for a slower leader, so each timestamp must also follow the leader's own clock when proposed.
 // - Not late: a leader proposes the expiry at its first tick after the deadline, and cluster time advances at the rate
 //   of the leader's clock. A leader change can lose as much time as a message was delayed, so that is not bounded.
 import type { LeaseId } from "../../../db/mvcc/index.ts";
@@ -41,6 +42,7 @@ export class KeyLeaseRules {
     this.#speedMax = Math.max(1, ...Object.values(clocks).map(({ speed }) => speed));
   }
 
+  /** Records a proposal, and checks its timestamp. Throws RuleBroken. */
   proposed({ id, running, clock, limits }: SimulatedMember, bytes: Uint8Array, index: LogIndex | undefined): void {
     if (running?.node.role !== "leader") return;
     const { term } = running.node;
@@ -55,6 +57,13 @@ export class KeyLeaseRules {
     const command = decodeProposal(bytes);
     if (command === undefined || !("timeMs" in command)) return;
     tenure.offsetMs ??= command.timeMs - clock;
+    const aheadMs = command.timeMs - clock - tenure.offsetMs;
+    if (Math.abs(aheadMs) > ROUNDING_MS) {
+      violated(
+        "cluster time follows the leader's clock",
+        `${id} proposes a ${command.type} whose time is ${Math.round(aheadMs)} ms ahead of its clock in term ${term}`,
+      );
+    }
     if (command.type !== "lease-expire") return;
     tenure.expiredAt = clock;
     tenure.expiryIndex = index ?? tenure.expiryIndex;
