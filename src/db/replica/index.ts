@@ -66,6 +66,6 @@ export { beginRestoredLog, RESTORED } from "./recovery/restored-log.ts";
 export { trimmingLog } from "./recovery/trim-log.ts";
 export { Replica } from "./replica.ts";
 export type { ReplicaView } from "./replica-view.ts";
-export { FIRST_ENGINE, isEngineName } from "./snapshots/snapshot-ref.ts";
+export { decodeSnapshotRef, FIRST_ENGINE, isEngineName } from "./snapshots/snapshot-ref.ts";
 export type { StateHash } from "./state-hashes.ts";
 export { STORE_SHARE, spaceFor } from "./writes/quota.ts";

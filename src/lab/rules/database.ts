@@ -29,6 +29,12 @@ export const DATABASE_RULES = {
     meaning: "Members that have applied the same entries compute the same hash.",
     words: EQUAL_STATES,
   },
+  "the log outlasts the store's unflushed changes": {
+    meaning: "A member replaces log entries with a snapshot only after its store has them on disk.",
+  },
+  "a leader keeps the entries of active followers": {
+    meaning: "A leader discards log entries that a responding follower needs only if the log exceeds a size limit.",
+  },
   "no put happens twice": {
     meaning: "The value of each put appears in at most one revision.",
   },

@@ -23,12 +23,12 @@ import {
   type WalOptions,
   type Work,
 } from "../../../db/wal/index.ts";
-import type { LogIndex, RaftNode } from "../../../raft/index.ts";
+import type { LogIndex, RaftNode, Snapshot } from "../../../raft/index.ts";
 import type { ClientRequest } from "../clients/client-messages.ts";
 import type { CrashParameters } from "../faults/choices.ts";
 import type { TimedStep } from "../faults/decisions.ts";
 import { LogImage } from "../invariants/log-image.ts";
-import { WatchedNode } from "../invariants/watched-node.ts";
+import { type NodeListener, WatchedNode } from "../invariants/watched-node.ts";
 import { observeNode } from "../invariants/watched-replica.ts";
 import {
   type Environment,
@@ -85,6 +85,10 @@ export interface ProcessObserver {
   received(member: SimulatedMember, message: PeerMessage): void;
   /** Called when the Raft node has appended a command at `index`, or has rejected it if `index` is undefined. */
   proposed(member: SimulatedMember, command: Uint8Array, index: LogIndex | undefined): void;
+  /** See NodeListener.snapshotTaken. */
+  snapshotTaken(member: SimulatedMember, snapshot: Snapshot): void;
+  /** See NodeListener.discardingLog. */
+  discardingLog(member: SimulatedMember, lastDiscarded: LogIndex): void;
   /** See ReplicaObserver.leaseRenewed. */
   leaseRenewed(member: SimulatedMember, lease: bigint): void;
   /** See ReplicaObserver.revocationProposed. */
@@ -184,6 +188,11 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     this.crash("was removed", { downMs: 0, damage: undefined, processOnly: true });
   }
 
+  /** See MemoryEngines.durableIndexOf. */
+  durableIndexOf(engine: string): LogIndex {
+    return this.#engines.durableIndexOf(engine);
+  }
+
   /** Lets a test modify the disk of a member that is down. */
   modifyDisk(change: (disk: MachineDisk, engines: MemoryEngines) => void): void {
     change(this.#disk, this.#engines);
@@ -248,10 +257,14 @@ export class SimulatedMember extends SimulatedMachine<MemberIncarnation> {
     const incarnation = prng.uint32();
     const { raft } = this.world.settings;
     let node: RaftNode | undefined;
-    const proposed = (command: Uint8Array, index: LogIndex | undefined) =>
-      this.#observer?.proposed(this, command, index);
+    const listener: NodeListener = {
+      ...this.nodeListener,
+      proposed: (command, index) => this.#observer?.proposed(this, command, index),
+      snapshotTaken: (snapshot) => this.#observer?.snapshotTaken(this, snapshot),
+      discardingLog: (lastDiscarded) => this.#observer?.discardingLog(this, lastDiscarded),
+    };
     const createNode = (...args: ConstructorParameters<typeof RaftNode>) => {
-      node = new WatchedNode({ ...this.nodeListener, proposed }, ...args);
+      node = new WatchedNode(listener, ...args);
       return node;
     };
     // The machine's clock keeps running while it is down. In one start in four, the saved cluster time is lost.

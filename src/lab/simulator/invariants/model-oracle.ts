@@ -9,7 +9,7 @@
 import { decodeText } from "../../../base/index.ts";
 import type { RangeRequest, StoreRangeResult } from "../../../db/mvcc/index.ts";
 import { type Effects, limitsOf, type PeerMessage, type Replica, type RequestId } from "../../../db/replica/index.ts";
-import type { Entry, LogIndex } from "../../../raft/index.ts";
+import type { Entry, LogIndex, Snapshot } from "../../../raft/index.ts";
 import { CallChaos } from "../calls/call-chaos.ts";
 import { CallRunner } from "../calls/call-runner.ts";
 import type { MemberIncarnation, SimulatedMember } from "../database/member.ts";
@@ -20,6 +20,7 @@ import { violated } from "./ground-truth.ts";
 import { KeyLeaseRules } from "./key-lease-rules.ts";
 import { LeaseDeadlines } from "./lease-deadlines.ts";
 import { ALL_KEYS, type Ledger } from "./ledger.ts";
+import { LogPruningRules } from "./log-pruning-rules.ts";
 import { differenceOf, requireAnswer, requireState, requireStore } from "./model-difference.ts";
 import { requirePermissionsKept } from "./permission-rules.ts";
 import { ProposalRules } from "./proposal-rules.ts";
@@ -41,6 +42,7 @@ export class ModelOracle implements DatabaseObserver {
   readonly #log: ModelLog;
   readonly #proposals: ProposalRules;
   readonly #keyLeases: KeyLeaseRules;
+  readonly #pruning = new LogPruningRules();
   #calls: CallRunner | undefined;
   readonly #electionMs: number;
   readonly #checkStates = new WeakMap<MemberIncarnation, CheckState>();
@@ -93,6 +95,14 @@ export class ModelOracle implements DatabaseObserver {
   proposed(member: SimulatedMember, command: Uint8Array, index: LogIndex | undefined): void {
     this.#deadlinesOf(member)?.proposed(command, index);
     this.#keyLeases.proposed(member, command, index);
+  }
+
+  snapshotTaken(member: SimulatedMember, snapshot: Snapshot): void {
+    this.#pruning.snapshotTaken(member, snapshot);
+  }
+
+  discardingLog(member: SimulatedMember, lastDiscarded: LogIndex): void {
+    this.#pruning.discardingLog(member, lastDiscarded);
   }
 
   leaseRenewed(member: SimulatedMember, lease: bigint): void {

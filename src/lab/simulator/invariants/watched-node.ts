@@ -1,14 +1,18 @@
 // A RaftNode that reports every input and every Ready, so that the invariants can be checked whatever drives it.
-import { type LogIndex, type Message, RaftNode, type Ready } from "../../../raft/index.ts";
+import { type LogIndex, type Message, RaftNode, type Ready, type Snapshot } from "../../../raft/index.ts";
 import type { NodeInput } from "./watched-replica.ts";
 
-/** Each method is called right after its event. */
+/** Each method is called right after its event, unless it says otherwise. */
 export interface NodeListener {
   onInput(input: NodeInput): void;
   /** Called after a proposal. `index` is its log index, or undefined if it was rejected. */
   proposed?(command: Uint8Array, index: LogIndex | undefined): void;
   /** Called before any effect of the Ready is performed. */
   onReady(ready: Ready): void;
+  /** Called when a snapshot has been built, before it is saved. */
+  snapshotTaken?(snapshot: Snapshot): void;
+  /** Called before the entries up to `lastDiscarded` are dropped from memory. */
+  discardingLog?(lastDiscarded: LogIndex): void;
   /** Called after a snapshot at `index`. `forgotTo` is the last discarded log index, or 0 if none was discarded. */
   compacted(index: LogIndex, log: { readonly forgotTo: LogIndex }): void;
 }
@@ -91,8 +95,15 @@ export class WatchedNode extends RaftNode {
     this.#listener.onInput({ type: "advance" });
   }
 
+  override snapshotAt(options: Parameters<RaftNode["snapshotAt"]>[0]): Snapshot {
+    const snapshot = super.snapshotAt(options);
+    this.#listener.snapshotTaken?.(snapshot);
+    return snapshot;
+  }
+
   override compact(options: Parameters<RaftNode["compact"]>[0]): void {
     const { firstIndex } = this;
+    this.#listener.discardingLog?.(options.index - (options.keepEntries ?? 0));
     super.compact(options);
     this.#listener.compacted(options.index, { forgotTo: this.firstIndex > firstIndex ? this.firstIndex - 1 : 0 });
   }

@@ -1,7 +1,7 @@
 // The in-memory storage engines of one member. A power loss may discard unflushed commits; removals are durable at
 // once.
 import type { Prng } from "../../../base/index.ts";
-import { MemoryEngine } from "../../../db/mvcc/index.ts";
+import { MemoryEngine, readNumber } from "../../../db/mvcc/index.ts";
 import type { Engines } from "../../../db/replica/index.ts";
 
 export class MemoryEngines implements Engines {
@@ -21,6 +21,12 @@ export class MemoryEngines implements Engines {
 
   remove(name: string): void {
     this.#engines.delete(name);
+  }
+
+  /** Returns the applied index that the store in an engine would have after any crash, or 0 if there is no such store. */
+  durableIndexOf(name: string): number {
+    const flushed = this.#engines.get(name)?.flushedView();
+    return (flushed && readNumber(flushed, "consistent_index")) ?? 0;
   }
 
   /** Returns a function that makes the commits so far durable. Commits that are lost before its call stay lost. */
