@@ -242,6 +242,10 @@ export class RunEvidence {
   readonly unexplainedErrors: UnexplainedError[] = [];
   readonly temporaryGrants: TemporaryGrant[] = [];
   readonly unauthorizedCalls: UnauthorizedCall[] = [];
+  /** The writes of a run with automatic compaction, in order, each with the time until which it may not be compacted. */
+  readonly retainedWrites: { readonly revision: number; readonly retainedUntil: number }[] = [];
+  /** The automatic compactions, in order, each with the time at which it was first seen on a member. */
+  readonly autoCompactions: { readonly revision: number; readonly seenAt: number }[] = [];
   /** For each activity that must recover after the faults, the start time of its latest successful request. */
   readonly lastSuccessAt = new Map<string, number>();
   /** The highest revision that the operator has asked to compact. */

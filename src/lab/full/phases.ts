@@ -3,6 +3,8 @@
 //     faults     the apps and the operator work while apps and members pause, crash and lose their links
 //     recovery   after the last fault, every app must be served again; in some seeds once more, while one member hangs
 //     end        the apps stop, all leases must expire, every member's store is read, and authentication is disabled
+//
+// A run with automatic compaction has only a fault phase and a recovery, with a workload of its own.
 
 import type { FullRule } from "../rules/index.ts";
 import type { RunEvidence } from "./evidence.ts";
@@ -20,6 +22,7 @@ import { operate } from "./workloads/operator.ts";
 import { REGISTERS } from "./workloads/registers.ts";
 import { RELEASED_PREFIX, releaseDuringFaults } from "./workloads/released-locks.ts";
 import { replaceMembers } from "./workloads/replacements.ts";
+import { disturbCompaction, recordCompactions, writeHistory } from "./workloads/retention.ts";
 import { holdOnFailingLink } from "./workloads/stranded.ts";
 import { runUnauthorizedCalls, tryUnauthorizedRpcs, useExpiredToken } from "./workloads/unauthorized-calls.ts";
 import { recordHistory } from "./workloads/watches.ts";
@@ -48,11 +51,28 @@ export class LivenessViolation extends Error {
 
 /** Runs all phases, after which the evidence is complete. Rejects with LivenessViolation if a phase times out. */
 export async function runPhases(stage: RunStage): Promise<void> {
+  if (stage.plan.retentionMs !== undefined) return runWithAutoCompaction(stage, stage.plan.retentionMs);
   await setUp(stage);
   startWorkloads(stage);
   await inflictFaults(stage);
   await recover(stage);
   await end(stage);
+}
+
+async function runWithAutoCompaction(stage: RunStage, retentionMs: number): Promise<void> {
+  const { run, evidence, unfinished } = stage;
+  stage.phase = "faults";
+  recordCompactions(stage).catch((error) => run.fail(error));
+  stage.start("the writer", () => writeHistory(stage, retentionMs));
+  await disturbCompaction(stage, retentionMs);
+  stage.phase = "recovery";
+  await requireWithin(stage, { rule: "every call ends", ms: RECOVERY_MS, pending: () => [...unfinished] });
+  const revision = evidence.retainedWrites.at(-1)?.revision ?? 0;
+  await requireWithin(stage, {
+    rule: "old history is compacted",
+    ms: retentionMs + RECOVERY_MS,
+    pending: () => ((evidence.autoCompactions.at(-1)?.revision ?? 0) < revision ? [`a compaction at ${revision}`] : []),
+  });
 }
 
 async function setUp(stage: RunStage): Promise<void> {

@@ -95,6 +95,8 @@ export interface RunPlan {
   readonly largeBatches: number;
   /** The number of members that the operator replaces. */
   readonly replacements: number;
+  /** If defined, the members compact automatically with this retention, and workloads/retention.ts replaces the apps. */
+  readonly retentionMs: number | undefined;
   readonly faultsMs: number;
   readonly apps: readonly AppPlan[];
 }
@@ -158,6 +160,9 @@ export function generatePlan(seed: string, size: number | undefined): RunPlan {
   // Separate generators keep the rest of the plan independent of these choices.
   const clientRandom = new Prng(`${seed}/client`);
   const mixesCalls = new Prng(`${seed}/mixed calls`).chance(0.2);
+  const retentionRandom = new Prng(`${seed}/retention`);
+  const retentionMs =
+    !isFaultFree && !hasAuth && retentionRandom.chance(0.1) ? retentionRandom.pick([2000, 4000]) : undefined;
   return {
     cluster: {
       size: size ?? randomSize,
@@ -173,6 +178,7 @@ export function generatePlan(seed: string, size: number | undefined): RunPlan {
         // This check rejects membership changes in a leader's first 5 s, so in a short run no change would overlap a
         // fault.
         strictReconfigCheck: isLong || random.chance(0.1),
+        ...(retentionMs !== undefined && { autoCompaction: { mode: "periodic", periodMs: retentionMs } }),
         ...(isLarge && { requestBytesMax: SMALL_REQUEST_BYTES_MAX }),
         ...(shortage === "quota" && { quotaBytes: SMALL_QUOTA_BYTES }),
       },
@@ -205,6 +211,7 @@ export function generatePlan(seed: string, size: number | undefined): RunPlan {
     hasHang: !isFaultFree && !hasOnlyRestarts && random.chance(0.12),
     largeBatches: isLarge ? 2 : 0,
     replacements: replaces ? Math.min(size ?? randomSize, isLong ? 2 : 1) : 0,
+    retentionMs,
     faultsMs,
     apps: users
       .map((user, at) => randomApp(random, { name: `app${at + 1}`, user }, activities))

@@ -70,6 +70,7 @@ const COVERAGE_COUNTERS = [
   "jumps of a member's clock",
   "jumps that a member had no time to note",
   "restarts of all members",
+  "automatic compactions",
   ...CONNECTION_FAULTS,
   ...CALL_ERROR_NAMES.map((name) => `failed: ${name}` as const),
   "failed: another error",

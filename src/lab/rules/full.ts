@@ -71,6 +71,15 @@ export const FULL_RULES = {
     meaning: "A watch reports a compaction only if it needs a compacted revision.",
   },
 
+  // Automatic compaction.
+  "history lasts for the retention period": {
+    meaning: "Automatic compaction discards no revision that was current during the retention period.",
+  },
+  "old history is compacted": {
+    meaning:
+      "After the faults end, automatic compaction discards the revisions that are older than the retention period.",
+  },
+
   // Locks and leases.
   "fences only grow": {
     meaning: "A later holder of a lock has a higher fencing token.",

@@ -20,6 +20,7 @@ import { deniedDespitePermission, servedWithoutPermission } from "./permissions.
 import { wrongReadings } from "./readings.ts";
 import { inconsistentSums, lostUpdates, wrongJobRuns } from "./recipes.ts";
 import { registersNotLinearizable } from "./registers.ts";
+import { earlyCompactions } from "./retention.ts";
 import { brokenHistory, falseCompactions, wrongEvents } from "./watches.ts";
 
 /** The checkers run in this order. The history is checked first, because the other checkers rely on it. */
@@ -45,6 +46,7 @@ const CHECKERS = {
   "every error has a cause": errorsWithoutCause,
   "every event arrives once and in order": wrongEvents,
   "only a compaction ends a watch": falseCompactions,
+  "history lasts for the retention period": earlyCompactions,
   "fences only grow": fencesOutOfOrder,
   "only the holder writes under a lock": unfencedWrites,
   "a lease lasts until it is reported lost": ({ leasedKeys, log, seenAt }) => earlyDeletions(leasedKeys, log, seenAt),

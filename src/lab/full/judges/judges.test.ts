@@ -101,6 +101,8 @@ function soundEvidence(): RunEvidence {
     { series: "lock", app: "app2", fence: 5, at: 510 },
   );
   evidence.leasedKeys.push({ key: "leased/lock/a", lastsUntil: 400 });
+  evidence.retainedWrites.push({ revision: 2, retainedUntil: 1000 }, { revision: 3, retainedUntil: 1020 });
+  evidence.autoCompactions.push({ revision: 2, seenAt: 1000 });
   evidence.audits.push({ reader: "app1", balances: [5, -5], at: 0 });
   evidence.jobs.push({ ...JOB, key: "interrupted" });
   return evidence;
@@ -258,6 +260,12 @@ const MISTAKES: Readonly<Record<ClientRule, readonly Mistake[]>> = {
   "only a compaction ends a watch": [
     [/compaction at 4; at most 3/, (evidence) => watch(evidence, [], { compactRevision: 4 })],
     [/needed revision 3/, (evidence) => watch(evidence, [[FIRST]], { compactRevision: 3 })],
+  ],
+  "history lasts for the retention period": [
+    [
+      /revision 4 was compacted by .* revision 2 had to remain/,
+      ({ autoCompactions }) => autoCompactions.push({ revision: 4, seenAt: 1019 }),
+    ],
   ],
   "fences only grow": [
     [
