@@ -1,10 +1,12 @@
 // The unauthorized-call workload: callers without root access send root-only requests to individual members.
+// The user bob also sends requests whose range begins inside his permissions and ends outside them.
 import { create } from "@bufbuild/protobuf";
-import { type Client, RpcError } from "../../../client/index.ts";
+import type { Prng } from "../../../base/index.ts";
+import { type Client, compare, KV, op, RpcError } from "../../../client/index.ts";
 import { Auth } from "../../../protocol/etcd/proto/index.ts";
 import { RPCS, type Rpc } from "../rpcs.ts";
 import type { RunStage } from "../stage.ts";
-import { credentialsFor, SECRET_KEY } from "../users.ts";
+import { credentialsFor, PRIVATE_PREFIX, SECRET_KEY, SHARED_PREFIX } from "../users.ts";
 import { firstMessageOf } from "./answers.ts";
 
 const CALLERS = {
@@ -18,18 +20,24 @@ type Caller = keyof typeof CALLERS;
 /**
  * An action returns the revision of its response if the member authorizes it from local state, and otherwise undefined.
  */
-const ACTIONS: Readonly<Record<string, (client: Client, signal: AbortSignal) => Promise<number | undefined>>> = {
-  "a serializable get": async (client) => (await client.get(SECRET_KEY, { serializable: true })).header.revision,
-  "a watch": async (client, signal) => {
-    for await (const { header } of client.watch(SECRET_KEY, { startRevision: 1, requireLeader: false, signal })) {
-      return header.revision;
-    }
-    throw new RpcError("cancelled", "the watch delivered nothing");
-  },
-  "a get": (client) => client.get(SECRET_KEY).then(() => undefined),
+type Action = (client: Client, signal: AbortSignal) => Promise<number | undefined>;
+
+const ACTIONS: Readonly<Record<string, Action>> = {
+  ...readActions(SECRET_KEY),
   "a put": (client) => client.put(SECRET_KEY, "overwritten").then(() => undefined),
   "the list of users": (client) => client.auth.users().then(() => undefined),
 };
+
+/** Ranges that begin at a key which bob may read and write, and include keys which he may not. */
+const OVERREACHING_RANGES = [
+  // A range end of "\0" means no upper bound.
+  { key: "bob/x", rangeEnd: "\0" },
+  // The only forbidden key is "bob0", which directly follows the permitted prefix.
+  { key: "bob/", rangeEnd: "bob0\0" },
+  { key: PRIVATE_PREFIX, rangeEnd: `${SECRET_KEY}\0` },
+  // Both ends are permitted, but the secret lies between them.
+  { key: `${PRIVATE_PREFIX}x`, rangeEnd: `${SHARED_PREFIX}x` },
+];
 
 const REFUSALS = ["permission-denied", "unauthenticated", "invalid-argument"];
 const TIMEOUT_MS = 1500;
@@ -44,13 +52,64 @@ export async function runUnauthorizedCalls(stage: RunStage): Promise<void> {
   }
 }
 
+function readActions(key: string, range: { readonly rangeEnd?: string } = {}): Record<string, Action> {
+  return {
+    "a serializable get": async (client) => (await client.get(key, { ...range, serializable: true })).header.revision,
+    "a watch": async (client, signal) => {
+      for await (const { header } of client.watch(key, { ...range, startRevision: 1, requireLeader: false, signal })) {
+        return header.revision;
+      }
+      throw new RpcError("cancelled", "the watch delivered nothing");
+    },
+    "a get": (client) => client.get(key, range).then(() => undefined),
+  };
+}
+
+/** Returns every kind of request that takes a range, for one of OVERREACHING_RANGES. */
+function overreachingActions(random: Prng): (readonly [string, Action])[] {
+  const { key, ...range } = random.pick(OVERREACHING_RANGES);
+  const txn =
+    (parts: Parameters<Client["txn"]>[0]): Action =>
+    (client) =>
+      client
+        .txn(parts)
+        .commit()
+        .then(() => undefined);
+  const comparison = compare.version(key, ">", 0, range);
+  const [get, deletion] = [op.get(key, range), op.delete(key, range)];
+  const actions: Record<string, Action> = {
+    ...readActions(key, range),
+    "a range stream": async ({ connection }) => {
+      const request = { key: Buffer.from(key), rangeEnd: Buffer.from(range.rangeEnd) };
+      await firstMessageOf(await connection.answers(KV.method.rangeStream, request));
+      return undefined;
+    },
+    "a deletion": (client) => client.delete(key, range).then(() => undefined),
+    // The API authorizes a read-only transaction, and the replica authorizes one that writes.
+    "a read-only transaction": txn(
+      random.pick([{ when: [comparison] }, { do: [get] }, { do: [op.txn({ do: [get] })] }]),
+    ),
+    "a transaction": txn(
+      random.pick([
+        { when: [comparison], do: [op.delete("bob/none")] },
+        { do: [get, op.delete("bob/none")] },
+        { do: [deletion] },
+        { otherwise: [op.txn({ do: [deletion] })] },
+      ]),
+    ),
+  };
+  const rangeText = `from ${JSON.stringify(key)} to ${JSON.stringify(range.rangeEnd)}`;
+  return Object.entries(actions).map(([name, action]) => [`${name} ${rangeText}`, action]);
+}
+
 /** Tries every action at once, as one caller. */
 export async function tryUnauthorizedCalls(stage: RunStage, member: string, caller: Caller): Promise<void> {
   const { run, evidence, counts } = stage;
   const credentials = CALLERS[caller];
   await using client = stage.connect(undefined, { members: [member], credentials, requestTimeoutMs: TIMEOUT_MS });
   const signal = AbortSignal.timeout(TIMEOUT_MS);
-  const attempts = Object.entries(ACTIONS).map(async ([action, attempt]) => {
+  const overreaching = caller === "bob" ? overreachingActions(run.random(`trespasser/ranges/${run.nowMs}`)) : [];
+  const attempts = [...Object.entries(ACTIONS), ...overreaching].map(async ([action, attempt]) => {
     try {
       const revision = await attempt(client, signal);
       // A member that hasn't applied `auth enable` yet may serve older data (docs/operate/security.md). One
