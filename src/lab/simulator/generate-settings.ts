@@ -59,7 +59,8 @@ export function generateSettings(seed: string, { system, voters }: FixedSettings
   const settings = withCalls(new Prng(`${seed}/call rates`), withDeathNotices(new Prng(`${seed}/deaths`), base));
   const withLimits = withStorageLimits(new Prng(`${seed}/storage limits`), settings);
   const lagging = withLaggingFollowers(new Prng(`${seed}/lagging followers`), withLimits);
-  const limited = withSmallThresholds(new Prng(`${seed}/thresholds`), lagging);
+  const racing = withExpiryRaces(new Prng(`${seed}/expiry races`), lagging);
+  const limited = withSmallThresholds(new Prng(`${seed}/thresholds`), racing);
   const isSingleMember = system === "members" && new Prng(`${seed}/single member`).chance(0.1);
   const size = voters ?? (isSingleMember ? 1 : undefined);
   return size === undefined ? limited : resized(limited, size);
@@ -80,6 +81,12 @@ function withStorageLimits(prng: Prng, settings: RunSettings): RunSettings {
     ...settings,
     database: { ...database, limits, ...(prng.chance(0.3) && { freeSpace: randomFreeSpace(prng) }) },
   };
+}
+
+/** Disturbs the expiry of leases in some database runs. Independent faults rarely hit that moment. */
+function withExpiryRaces(prng: Prng, settings: RunSettings): RunSettings {
+  if (settings.database === undefined || !prng.chance(0.15)) return settings;
+  return { ...settings, rates: { ...settings.rates, expiryRace: 3 * ELECTION_MS } };
 }
 
 /** Lowers a random subset of the store's batch and cache sizes, to the same values on all members. */

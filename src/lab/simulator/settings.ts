@@ -134,6 +134,8 @@ export interface Rates {
   readonly deathNotice?: number;
   /** A client grants a lease, attaches keys, and then renews or revokes it. */
   readonly lease?: number;
+  /** Around the expiry of a lease, the leadership moves away and returns, or a client reuses the lease's ID. */
+  readonly expiryRace?: number;
   readonly compaction?: number;
   readonly watch?: number;
   readonly upgrade?: number;

@@ -301,6 +301,34 @@ test("a lease that expires during a leadership transfer is revoked after the tra
   assert.deepEqual([valueAt(leader, "held"), cluster.leader === leader], [undefined, true]);
 });
 
+test("a process that leads again does not revoke a lease that had expired in its earlier term", () => {
+  const cluster = started();
+  const [first, second] = [leaderOf(cluster), followerOf(cluster)];
+  const transfer = (from: Host, to: Host) =>
+    from.turn((replica, now) => assert.equal(replica.transferLeadership(to.id, now), "started"));
+  cluster.propose(first, { type: "lease-grant", id: 5n, ttlSeconds: 2 });
+  cluster.propose(first, put("held", "1", 5n));
+  cluster.run(1800);
+  // The lease expires during the transfer, when the leader cannot append the revocation.
+  second.pause(500);
+  transfer(first, second);
+  cluster.until(() => cluster.leader === second, { what: "the first transfer" });
+  cluster.run(300);
+  let renewedSeconds: number | undefined;
+  second.turn((replica, now) => {
+    second.waiting.leases.set(replica.leaseKeepAlive(5n, now) ?? 0, ({ time }) => {
+      renewedSeconds = time?.remainingSeconds;
+    });
+  });
+  cluster.run(100);
+  assert.equal(renewedSeconds, 2);
+  transfer(second, first);
+  cluster.run(1500);
+  assert.deepEqual([cluster.leader === first, valueAt(first, "held")], [true, "1"]);
+  cluster.run(3000);
+  assert.equal(valueAt(first, "held"), undefined, "the lease still expires");
+});
+
 test("a follower resends a forwarded keep-alive that was lost", () => {
   const cluster = started();
   const follower = followerOf(cluster);

@@ -7,6 +7,8 @@ import type { MemberIncarnation, SimulatedMember } from "./member.ts";
 /** All lease holders share these keys, so that keys move between leases. */
 const LEASED_KEYS = ["held a", "held b", "held c", "held d", "held e"];
 const TTL_SECONDS = 4;
+/** The shortest TTL that a leader grants, with an election timeout of 500 ms. */
+const SHORT_TTL_SECONDS = 1;
 
 /** The targets of the actions. */
 export interface ChaosTargets {
@@ -29,6 +31,7 @@ export class DatabaseChaos {
   faults(): SystemFaults {
     const actionsByRate = {
       lease: () => this.#holdLease(),
+      expiryRace: () => this.#raceWithExpiry(),
       compaction: () => this.#compact(),
       membership: () => this.#changeMembers(),
       users: () => this.#sendAuthRequest(),
@@ -81,6 +84,40 @@ export class DatabaseChaos {
       at += prng.float() * 750 * TTL_SECONDS;
       after(at, () => this.#request({ kind: "lease-keep-alive", lease }));
     }
+  }
+
+  /** Grants a short lease, and interferes at about the time when the leader must revoke it. */
+  #raceWithExpiry(): void {
+    const { prng, after } = this.#ports;
+    const lease = ++this.#lastLeaseId;
+    this.#request({ kind: "lease-grant", lease, ttlSeconds: SHORT_TTL_SECONDS });
+    // The leader's clock may be fast, and the grant takes time to commit.
+    const expiryMs = 1000 * SHORT_TTL_SECONDS * (0.7 + 0.5 * prng.float());
+    after(expiryMs, () => (prng.chance(0.5) ? this.#lendLeadership() : this.#grantAgain(lease)));
+  }
+
+  /**
+   * Transfers the leadership to a paused member, and later back. The leader can append nothing during the transfer, so
+   * it steps down with work pending.
+   */
+  #lendLeadership(): void {
+    const { prng, after, perform } = this.#ports;
+    const node = this.#ports.leader()?.id;
+    const others = this.#addedMembers().filter(({ id, running }) => id !== node && running !== undefined);
+    if (node === undefined || others.length === 0) return;
+    const target = prng.pick(others).id;
+    const ms = 300 * prng.float();
+    perform({ type: "pause", node: target, ms });
+    perform({ type: "transfer", node, target });
+    after(ms + 1000 * prng.float(), () => perform({ type: "transfer", node: target, target: node }));
+  }
+
+  #grantAgain(lease: number): void {
+    const { leader, perform } = this.#ports;
+    const node = leader()?.id;
+    if (node === undefined) return;
+    perform({ type: "request", node, request: { kind: "lease-revoke", lease } });
+    perform({ type: "request", node, request: { kind: "lease-grant", lease, ttlSeconds: TTL_SECONDS } });
   }
 
   #randomLeasedWrite(lease: number): MemberRequest {
