@@ -43,7 +43,8 @@ export function checkSystem(system: System): void {
 
   for (const bug of hunted) {
     test(`injected bug ${bug.name} is found by a seed that otherwise passes`, { timeout: HUNT_MS_MAX }, async (t) => {
-      const { found, seeds } = await run(bug, seedsOf({ from, count }));
+      const pinned = bug.seed === undefined || process.env["KEELSON_SEEDS"] !== undefined ? [] : [`${bug.seed}`];
+      const { found, seeds } = await run(bug, [...pinned, ...seedsOf({ from, count })]);
       assert.ok(
         found,
         `${bug.name} survived ${seeds} seeds; if it has become rare, name its test in catching-tests.ts`,

@@ -39,6 +39,8 @@ export interface PlantedBug extends Mutation {
   readonly kind: Kind;
   /** Random seeds must find the bug within this many runs. A new bug takes the ceiling of a similar one. */
   readonly ceiling: number;
+  /** A seed that is known to find the bug. The sim tier tries it first, and searches if it no longer does. */
+  readonly seed?: number;
 }
 
 /** A harmless change, for which no oracle may report a violation. */

@@ -14,10 +14,12 @@ import { blindTransportBugs } from "./blind-transport.ts";
 import { callBugs } from "./calls.ts";
 import { clientAndApiBugs } from "./clients.ts";
 import { commandBugs } from "./commands.ts";
+import { decisionBugs } from "./decisions.ts";
 import { diskBugs } from "./disks.ts";
 import { electionBugs } from "./elections.ts";
 import { fastPathBugs } from "./fast-paths.ts";
 import { guaranteeBugs } from "./guarantees.ts";
+import { hardCaseBugs } from "./hard-cases.ts";
 import { inventedBugs } from "./inventions.ts";
 import { joinBugs } from "./joins.ts";
 import { keyQueueBugs } from "./key-queues.ts";
@@ -33,6 +35,7 @@ import { replicationBugs } from "./replication.ts";
 import { shellBugs } from "./shells.ts";
 import { snapshotBugs } from "./snapshots.ts";
 import { storeBugs } from "./stores.ts";
+import { thresholdBugs } from "./thresholds.ts";
 import { watchBugs } from "./watches.ts";
 
 export { controls } from "./controls.ts";
@@ -70,6 +73,9 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...diskBugs,
   ...fastPathBugs,
   ...guaranteeBugs,
+  ...decisionBugs,
+  ...hardCaseBugs,
+  ...thresholdBugs,
 ].sort((one, other) => one.number - other.number);
 
 /** The bugs that may be used to tune fault injection and checkers. The others are held out for evaluation. */
