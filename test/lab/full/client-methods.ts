@@ -63,7 +63,7 @@ const REPLACEMENT = by("replacements", "a change of members ends");
 
 const COMMON = "calls/common-options.test.ts";
 const signal = inTest(
-  "promises/calls.test.ts",
+  "virtual-time/calls.test.ts",
   "when the server does not respond > a signal aborts every call immediately, and only writes are indeterminate",
 );
 const RANGE = inTest(COMMON, "every method that takes a range selects the same keys");
@@ -127,7 +127,7 @@ const CLIENT: Rows<Client> = {
     without: WATCH,
     progressNotify: WATCH,
     requireLeader: inTest(
-      "promises/watches.test.ts",
+      "virtual-time/watches.test.ts",
       "a watcher fails over from a member without a leader, unless requireLeader is false",
     ),
     signal: by("watches", "every call ends"),
