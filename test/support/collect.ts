@@ -1,8 +1,0 @@
-// A replacement for `Array.fromAsync`, which TypeScript's ES2024 library lacks.
-
-/** Collects all items of an async iterable into an array. */
-export async function collect<Item>(items: AsyncIterable<Item>): Promise<readonly Item[]> {
-  const all: Item[] = [];
-  for await (const item of items) all.push(item);
-  return all;
-}
