@@ -1,11 +1,11 @@
-// npm's `postpack` script: replaces the links into src/ with plain paths in the tarball, because the package has no
-// src/. Editing the tarball instead of the pages leaves the clone unchanged, even if packing fails halfway.
+// npm's `postpack` script: replaces the links into src/ and test/ with plain paths in the tarball, because the package
+// has neither. Editing the tarball instead of the pages leaves the clone unchanged, even if packing fails halfway.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 
 /** The only pages that link to source files. */
-const PAGES = ["README.md", "docs/course/course.md"];
+const PAGES = ["README.md", "CONTRIBUTING.md", "docs/course/course.md", "docs/internals/testing.md"];
 /** A tar archive consists of blocks. Each file has one header block, followed by its content, padded with zeros. */
 const BLOCK_BYTES = 512;
 /** The byte ranges of a header's fields. Numbers are in octal. */
@@ -14,7 +14,7 @@ const SIZE = [124, 136] as const;
 const CHECKSUM = [148, 156] as const;
 
 function unlinkSources(markdown: string): string {
-  return markdown.replaceAll(/\[([^\]]+)\]\((?:\.\.\/)*(src\/[^)]+)\)/g, "$1 (`$2`)");
+  return markdown.replaceAll(/\[([^\]]+)\]\((?:\.\.\/)*((?:src|test)\/[^)]+)\)/g, "$1 (`$2`)");
 }
 
 /** Returns the archive with the text of one file changed. Throws if the archive has no such file. */

@@ -71,7 +71,8 @@ test("every link in the manual points to a packaged file and an existing heading
       const linked = file === "" ? page : path.join(path.dirname(page), file);
       assert.ok(existsSync(path.join(root, linked)), `${page} links to ${target}`);
       // These pages are written for a clone of the repository, so they may also link to the sources.
-      const available = ["README.md", "docs/course/course.md"].includes(page) ? [...shipped, "src"] : shipped;
+      const clonePages = ["README.md", "CONTRIBUTING.md", "docs/course/course.md", "docs/internals/testing.md"];
+      const available = clonePages.includes(page) ? [...shipped, "src", "test"] : shipped;
       assert.ok(available.includes(linked.split("/")[0]), `${page} links to ${target}, which the package lacks`);
       if (anchor === undefined) continue;
       assert.ok(anchorsIn(linked).includes(anchor), `${page} links to ${target}, which has no such heading`);
@@ -167,8 +168,8 @@ test("the dependency tables give a reason for exactly the packages of each packa
   }
 });
 
-test("each folder of test/ mirrors a source folder, or is explained in docs/internals/testing.md", () => {
-  const page = read("docs/internals/testing.md");
+test("each folder of test/ mirrors a source folder, or is explained in test/README.md", () => {
+  const page = read("test/README.md");
   const isExplained = (folder: string): boolean =>
     [folder, `src/${folder}`].some((one) => existsSync(path.join(root, one))) || page.includes(`\`test/${folder}/\``);
   const folders = globSync("*/", { cwd: path.join(root, "test") });
