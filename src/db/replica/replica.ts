@@ -1,9 +1,10 @@
 // One member of a cluster as a state machine: a Raft node, its log on disk and its store. Events go in, and effects
 // come out.
 //
-// This file only routes. Four parts handle requests (writes/, reads.ts, leases/, snapshots/). ready-pipeline.ts
-// persists what Raft produces, applier.ts executes it, and maintenance.ts and background.ts do deferred work. `drive`
-// runs them in order.
+// Four parts handle requests (writes/, reads.ts, leases/, snapshots/). ready-pipeline.ts persists what Raft produces,
+// applier.ts executes it, and maintenance.ts and background.ts do deferred work. This file passes each event to its
+// part, and coordinates the work that involves several: `drive` runs the parts in order, `install` replaces the store
+// with a snapshot's, and `maintain` paces the deferred work.
 
 import { type Alarm, assert, type ClusterMember, type MemberId, runAllSteps, type Steps } from "../../base/index.ts";
 import {
