@@ -178,7 +178,7 @@ describe("a data directory of 0.5.0", { skip: skipWithoutRelease(RELEASE) }, asy
     assert.deepEqual(await hashOf(member), hash);
   });
 
-  // This test follows docs/operate/upgrading.md.
+  // This test follows docs/operate/upgrading-from-0.5.md.
   test("a converted cluster returns to 0.5.0 without losing writes", { skip: skipWithout("etcdctl") }, async (t) => {
     await using cluster = await createAuto({ checkout: old });
     const { members, directory } = cluster;
