@@ -136,7 +136,8 @@ for (const release of RELEASES) {
 }
 
 for (const release of RELEASES.filter((each) => CLUSTER_VERSIONS[each] === NEWEST_VERSION)) {
-  const skip = skipWithout(release);
+  const isNewest = release === RELEASES.at(-1);
+  const skip = skipWithout(release) || (!isNewest && skipInShortRun);
   test(`a fully upgraded cluster returns to ${release} under load, also after kill -9`, { skip }, async () => {
     const old = checkOut(release);
     await using cluster = await Cluster.start({ product: "keelson", size: 3, checkout: old });
