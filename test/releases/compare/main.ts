@@ -13,7 +13,7 @@ import { ROWS } from "./rows.ts";
 
 const USAGE = `Usage: npm run compare-releases -- [RELEASE...] [OPTION...]
 
-Lists the cells in which the working tree is worse than the given releases (default: the last two).
+Lists the cells in which the working tree is worse than the given releases (default: the previous one).
 A release is a version or a commit.
 
   --candidate RELEASE  test this release instead of the working tree
@@ -56,7 +56,7 @@ async function main(): Promise<{ readonly text: string; readonly status: number 
 
   const tested = values.candidate === undefined ? undefined : findRelease(values.candidate);
   const earlier = tested === undefined ? RELEASES : RELEASES.slice(0, RELEASES.indexOf(tested));
-  const releases = (positionals.length > 0 ? positionals : earlier.slice(-2)).map(findRelease);
+  const releases = (positionals.length > 0 ? positionals : earlier.slice(-1)).map(findRelease);
   if (releases.length === 0) throw new Error(`no release precedes ${tested}; name a release to compare it with`);
 
   // A release that is compared with itself must run twice.

@@ -32,7 +32,7 @@ test("each administrative call logs one line, and reads, writes and a replay log
   const endpoints = [member.clientUrl];
   await using anonymous = new Client({ endpoints });
   await using root = new Client({ endpoints, credentials: { user: "root", password: PASSWORD } });
-  const { header } = await anonymous.put("key", "value");
+  const { header } = await anonymous.put("key", PASSWORD);
   await anonymous.get("key");
   await anonymous.auth.users();
   await anonymous.cluster.members();
@@ -48,6 +48,7 @@ test("each administrative call logs one line, and reads, writes and a replay log
   await anonymous.auth.addRole("app");
   await anonymous.auth.grant("app", "read", "app/", { prefix: true });
   await anonymous.auth.addUser("root", PASSWORD);
+  await anonymous.auth.changePassword("root", PASSWORD);
   await anonymous.auth.grantRole("root", "root");
   await anonymous.auth.enable();
   await assert.rejects(anonymous.auth.users());
@@ -71,6 +72,7 @@ test("each administrative call logs one line, and reads, writes and a replay log
     { action: "Auth/RoleAdd", target: { name: "app" }, outcome },
     { action: "Auth/RoleGrantPermission", target: { name: "app", perm: permission }, outcome },
     { action: "Auth/UserAdd", target: { name: "root", options: {} }, outcome },
+    { action: "Auth/UserChangePassword", target: { name: "root" }, outcome },
     { action: "Auth/UserGrantRole", target: { user: "root", role: "root" }, outcome },
     { action: "Auth/AuthEnable", outcome },
     { action: "Auth/UserList", outcome: "invalid-argument", error: "etcdserver: user name is empty" },

@@ -3,12 +3,10 @@ import type { Client } from "../../../../src/client/index.ts";
 import type { Phases } from "../row.ts";
 import type { Deployment, Kind } from "./deployment.ts";
 
-export interface Context extends Phases {
+interface Context extends Phases {
   readonly deployment: Deployment;
   /** A new client for all members. */
   readonly client: Client;
-  /** Adds an amount to the outcome's costs. */
-  recordCost(unit: string, amount: number): void;
 }
 
 export interface Operation {

@@ -65,11 +65,7 @@ async function runCell(deployment: Deployment, condition: Condition, operation: 
     await condition.begin?.(deployment, afterwards);
     beganMs = performance.now();
   };
-  const costs: Record<string, number> = {};
-  const recordCost = (unit: string, amount: number): void => {
-    costs[unit] = amount;
-  };
-  const context = { deployment, client, start, afterwards, recordCost };
+  const context = { deployment, client, start, afterwards };
   const problems = await supervise(deployment, () => operation.run(context));
   if (beganMs === undefined) throw new Error(`the preparation failed: ${problems[0]?.detail ?? problems[0]?.kind}`);
   const durationMs = performance.now() - beganMs;
@@ -79,7 +75,7 @@ async function runCell(deployment: Deployment, condition: Condition, operation: 
   }
   // After an exit, the errors and the duration depend only on which call happened to be in flight.
   const exits = exitsOf(deployment);
-  return exits.length > 0 ? { problems: exits, durationMs: 0 } : { problems, durationMs, costs };
+  return exits.length > 0 ? { problems: exits, durationMs: 0 } : { problems, durationMs };
 }
 
 /** Runs an action, but stops waiting for it if it hangs, or if a member stays down. */
