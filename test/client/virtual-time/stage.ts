@@ -21,7 +21,7 @@ const POLL_MS = 10;
 export function testOnStage(
   name: string,
   body: (stage: Stage) => Promise<void>,
-  cluster: Pick<SeedOptions, "size" | "config" | "limitMs"> = {},
+  cluster: Pick<SeedOptions, "size" | "config" | "api" | "limitMs"> = {},
 ): void {
   test(name, async (t) => {
     const { failure } = await runSeed({ seed: 1, size: 1, limitMs: 600_000, ...cluster }, async (run) => {

@@ -32,7 +32,10 @@ import type { TransportJudge } from "../peers/transport-judge.ts";
 import { CLIENT_PORT, DATA_LAYOUT, type VirtualConfig } from "./config.ts";
 import { virtualHasher } from "./hasher.ts";
 
-export type ApiSettings = Pick<GrpcServerOptions, "limits" | "streamsMax" | "clientMemory" | "handshakeMsMax">;
+export type ApiSettings = Pick<
+  GrpcServerOptions,
+  "limits" | "streamsMax" | "clientMemory" | "handshakeMsMax" | "accessed"
+>;
 
 export interface ServerOptions {
   readonly config: VirtualConfig;
