@@ -71,6 +71,8 @@ async function testUpgradeAndPowerCut(guest: Guest, release: Release): Promise<v
 
   await step("no acknowledged write is lost when the node loses power", async () => {
     const old = release.containers;
+    // containerd cannot restart a pod whose CNI cache file is torn. The members' volumes are other file systems.
+    await guest.run("sync --file-system /");
     await guest.cutPower();
     await guest.boot();
     await until("all members run again", () => release.readyExcept(old) === 3);
