@@ -186,12 +186,12 @@ test("Ctrl-C kills all replicas, even those that ignore SIGTERM", async () => {
 
 for (const traceName of ["trace.jsonl", "trace.jsonl.gz"]) {
   test(`an interrupted run keeps its ${traceName}, which course log and trace why can read`, async () => {
-    const out = path.join(directory, `interrupted-${traceName}`);
+    const out = temporaryDirectory();
     const runDirectory = path.join(out, "quiet-1");
     // The clients never start, so the trace grows slowly.
     const quiet = path.join(directory, "quiet.json");
     writeFileSync(quiet, configText({ start_wait: 600 }));
-    const traceFile = path.join(directory, traceName);
+    const traceFile = path.join(temporaryDirectory(), traceName);
     const child = start([quiet, `--replica=${OWN_REPLICA}`, "--seed=1", `--out=${out}`, `--trace=${traceFile}`]);
     try {
       const written = await eventually("the trace has the election", () => {
