@@ -16,7 +16,7 @@ export const OUTSIDE_GATE = [
   "test/course/example-replica.e2e.test.ts",
   // The longest browser tests, and the longest comparisons with etcd.
   "test/web/{trace,playground,cluster-page,lessons-page}.e2e.test.ts",
-  "test/etcd/{etcd-3.5,certificates/generated,differential/tester,clients/{patroni,kubernetes}}.e2e.test.ts",
+  "test/etcd/{etcd-3.5,certificates/generated,differential/tester,clients/{go,patroni,kubernetes}}.e2e.test.ts",
   "test/{cli/etcdctl-parity,etcd/{etcd-directory,stopped-member}}.e2e.test.ts",
   // The tools for long runs.
   "test/{bench/{locks,peers},scripts/{compare-releases,fresh-seeds}}.e2e.test.ts",

@@ -40,6 +40,16 @@ const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
   "redis-server": "apt-get install redis-server",
 };
 
+/** Where Debian installs Go libraries. */
+export const DEBIAN_GOPATH = "/usr/share/gocode";
+
+/** Like skipWithout, for Go and Debian's sources of etcd's client. */
+export function skipWithoutGoClient(): string | false {
+  const client = `${DEBIAN_GOPATH}/src/go.etcd.io/etcd/clientv3`;
+  if (!existsSync(client)) return `${client} not found; on Debian 12: apt-get install golang-etcd-server-dev`;
+  return skipWithout("go");
+}
+
 /** Where .ci/from-testing etcd-3.5 puts the programs of etcd 3.5, separately from the older etcd on the PATH. */
 export const ETCD_35 = "/opt/etcd-3.5/usr/bin";
 

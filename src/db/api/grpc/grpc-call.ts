@@ -34,6 +34,8 @@ import { RequestQueue } from "./request-queue.ts";
 
 /** The largest message that gRPC allows. */
 const MESSAGE_BYTES_LIMIT = 2 ** 31 - 1;
+/** How long a Go client has to notice its own deadline. That covers early timers and the drift between two clocks. */
+const GO_DEADLINE_GRACE_MS = 1000;
 
 export interface GrpcCallOptions {
   readonly method: BoundMethod;
@@ -85,6 +87,7 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
   private readonly onEnded: (status: number) => void;
   private readonly connection: CallConnection;
   private readonly deadline: Timer | undefined;
+  private delayedStatus: Timer | undefined;
   private readonly requests: RequestQueue | undefined;
   private singleRequest: Uint8Array | undefined;
   private heldBytes = 0;
@@ -103,7 +106,7 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
     this.onEnded = ended;
     this.connection = connection;
     if (timeoutMs !== undefined && timeoutMs <= DELAY_MS_MAX) {
-      this.deadline = connection.host.clock.after(timeoutMs, () => this.fail(deadlineError()));
+      this.deadline = connection.host.clock.after(timeoutMs, () => this.expire());
     }
     if (method.kind === "bidi_stream") {
       this.requests = new RequestQueue();
@@ -159,6 +162,7 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
   }
 
   cancelled(): void {
+    this.delayedStatus?.cancel();
     this.finish(1);
   }
 
@@ -197,6 +201,10 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
 
   private get isOver(): boolean {
     return this.state === "over";
+  }
+
+  private get isFromGo(): boolean {
+    return this.metadata("user-agent")?.includes("grpc-go/") === true;
   }
 
   private updateHeldBytes(): void {
@@ -319,7 +327,9 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
     const { compactionWait } = answer;
     const backlogBytes = (): Promise<number> => backlogBytesOf(this.stream, this.connection);
     const reader = compactionWait && { compactionWait, backlogBytes };
+    let unsentBytes = answer.length;
     try {
+      if (this.isOver) return;
       if (answer.length > MESSAGE_BYTES_LIMIT) throw tooLarge(answer.length);
       this.sendHeadersOnce();
       this.stream.sendData(messagePrefixOf(answer));
@@ -327,7 +337,9 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
         if (this.isOver) return;
         this.stream.sendData(chunk);
         this.connection.onResponseQueued();
-        await drainWithTimeout(this, this.connection.host.clock, reader);
+        unsentBytes -= chunk.length;
+        // A timeout after the whole message would make a Go client repeat the call: see `expire`.
+        if (unsentBytes > 0) await drainWithTimeout(this, this.connection.host.clock, reader);
       }
     } catch (error) {
       if (this.needsResetToRetry(error)) this.stream.reset(ERROR.refusedStream);
@@ -343,7 +355,26 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
    */
   private needsResetToRetry(error: unknown): boolean {
     const isRetryable = this.method.isRepeatable && error instanceof RpcError && error.code === "unavailable";
-    return isRetryable && this.metadata("user-agent")?.includes("grpc-go/") === true;
+    return isRetryable && this.isFromGo;
+  }
+
+  /**
+   * Ends the call at its deadline. etcd's Go client repeats any call, even a write that has been applied, if it
+   * receives DEADLINE_EXCEEDED before its own deadline, and Node's timers can fire 2 ms early. So the status is delayed
+   * for Go clients, which normally reset the stream in the meantime.
+   */
+  private expire(): void {
+    const error = deadlineError();
+    if (!this.isFromGo) return this.fail(error);
+    const trailers = statusTrailers(error.status, error.message, { whole: this.state === "receiving" });
+    this.delayedStatus = this.connection.host.clock.after(GO_DEADLINE_GRACE_MS, () =>
+      this.stream.sendTrailers(trailers),
+    );
+    try {
+      this.finish(error.status);
+    } catch (thrown) {
+      this.connection.onInternalError(thrown);
+    }
   }
 
   /** Called from timers and promises, so it throws only errors that must stop the process. */
