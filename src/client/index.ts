@@ -34,12 +34,14 @@ export {
 export { KeptLease, type LeaseOptions, type LeaseTime, renewals, renewLease } from "./lease.ts";
 export { type EndpointStatus, MaintenanceCalls } from "./maintenance.ts";
 export type { Duty, Turn } from "./recipes/duty.ts";
+export type { ElectOptions } from "./recipes/elect.ts";
 export { Leadership, observeLeader } from "./recipes/election.ts";
 export type { Counter, IncrementOptions } from "./recipes/increment.ts";
 export { type Live, type LiveOptions, syncLive } from "./recipes/live.ts";
 export { Lock, type LockedAction, type LockHolder, type LockOptions } from "./recipes/lock.ts";
 export type { OnceOptions, OnceResult } from "./recipes/once.ts";
 export type { ClientTransaction, Transaction } from "./recipes/transaction.ts";
+export type { UpdateOptions } from "./recipes/update.ts";
 export { type PemSource, type TlsOptions, TlsOptionsError } from "./tls/tls-options.ts";
 export { type HistoryOptions, history } from "./watch/history.ts";
 export { type WatchEvent, type WatchedChange, Watcher, type WatchOptions } from "./watch/watch.ts";

@@ -56,6 +56,15 @@ for (const release of RELEASES) {
   });
 }
 
+// A program that emits declarations must be able to name the parameter types of a method that it passes on.
+test("the options type of every method of Client is exported", () => {
+  const read = (file: string): string => readFileSync(`${ROOT}/src/client/${file}`, "utf8");
+  const types = new Set(read("client.ts").match(/(?<=: )\w+Options\b/g));
+  const exported = new Set(read("index.ts").match(/\w+/g));
+  assert.ok(types.has("LockOptions"));
+  assert.deepEqual([...types.difference(exported)], []);
+});
+
 test("typeBreaks detects each kind of breaking change injected into the current declarations", () => {
   const changes: readonly (readonly [from: string | RegExp, to: string, found: string])[] = [
     [/export \{ timelinePage \}.*/, "", "keelson/checker timelinePage is gone"],
