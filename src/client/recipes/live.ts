@@ -67,8 +67,9 @@ export interface Live<T = string> extends ReadonlyMap<string, T>, AsyncDisposabl
  * small read and at most one more round trip. The map reads all its keys again instead after a lost connection, if its
  * watch is late, and on servers without reliable progress notifications: etcd before 3.4.25 or 3.5.8, and etcd's gRPC
  * proxy. Listeners are then called once, with the keys whose values differ. A watch counts as late after one second. For
- * a while after a read that took longer, the call waits as long as that read took, provided that another read still
- * fits within `requestTimeoutMs`.
+ * a while after a read that took longer, the call waits as long as that read took, but leaves time for an equally slow
+ * read within `requestTimeoutMs`. It can still time out if the next read is much slower, or if it has already waited
+ * for one.
  *
  * @param map A map that `client.live` returned.
  * @param options `signal` cancels this call. The map keeps updating.
