@@ -6,4 +6,4 @@ export type { Identity } from "./file-header.ts";
 export { isLogFile, isTemporaryLogFile } from "./file-names.ts";
 export { LogReader } from "./log-reader.ts";
 export type { Recovered } from "./recovery.ts";
-export { type Batch, type OpenedWal, Wal, type WalOptions, type Work } from "./wal.ts";
+export { type Batch, DEFAULT_SEGMENT_BYTES, type OpenedWal, Wal, type WalOptions, type Work } from "./wal.ts";

@@ -30,7 +30,7 @@ import { beginSegment, type SegmentEnd, type SegmentSpan, segmentName } from "./
 import { snapshotName, temporaryNameOf, writeSnapshotFile } from "./snapshot-file.ts";
 import { SyncedMark } from "./synced-mark.ts";
 
-const DEFAULT_SEGMENT_BYTES = 16 * 1024 * 1024;
+export const DEFAULT_SEGMENT_BYTES = 16 * 1024 * 1024;
 /** The share of a segment that one read fetches, unless a record is larger. */
 const READ_SHARE = 1 / 16;
 

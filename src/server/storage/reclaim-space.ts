@@ -1,7 +1,7 @@
 // Reclaims space on the nearly full disk of a stopped member, without losing data. It frees the pages of a failed
 // commit, the spare log segment, and the log entries that the store already contains.
 import { randomBytes } from "node:crypto";
-import { existsSync, readdirSync, rmSync, truncateSync } from "node:fs";
+import { existsSync, globSync, readdirSync, rmSync, statSync, truncateSync } from "node:fs";
 import path from "node:path";
 import { isSystemError, messageOf, runAllSteps } from "../../base/index.ts";
 import { freeBytes, NodeDisk } from "../../db/adapters/index.ts";
@@ -10,8 +10,10 @@ import { COMMIT_BYTES, FULL_SEGMENT_BYTES, RESERVE_BYTES, SEGMENT_COPY_FLOOR_BYT
 import { nodeIdOf, recoveringStore, StoreTooLargeError, trimmingLog } from "../../db/replica/index.ts";
 import {
   CorruptionError,
+  DEFAULT_SEGMENT_BYTES,
   type DiskOperation,
   IncompatibleError,
+  isLogFile,
   isTemporaryLogFile,
   StorageError,
   Wal,
@@ -60,11 +62,15 @@ export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "
 }
 
 /**
- * Returns a smaller segment size for this process if the log's disk is nearly full. A full-size segment would take the
- * reclaimed space before a compaction can use it.
+ * Returns a smaller segment size for this process if the log's disk is nearly full, or would be once the last segment
+ * has its full size. A full-size segment would take the reclaimed space before a compaction can use it.
  */
 export function reducedSegmentBytes({ wal }: DataLayout): number | undefined {
-  return existsSync(wal) && freeBytes(wal) < RESERVE_BYTES ? REDUCED_SEGMENT_BYTES : undefined;
+  if (!existsSync(wal)) return undefined;
+  const lastSegment = globSync("*.wal", { cwd: wal }).filter(isLogFile).sort().at(-1);
+  const lastBytes = lastSegment === undefined ? DEFAULT_SEGMENT_BYTES : statSync(path.join(wal, lastSegment)).size;
+  const growthBytes = Math.max(0, DEFAULT_SEGMENT_BYTES - lastBytes);
+  return freeBytes(wal) - growthBytes < RESERVE_BYTES ? REDUCED_SEGMENT_BYTES : undefined;
 }
 
 /** Deletes temporary files, and trims the store and the log. `neededBytes` is the space for the unapplied entries. */

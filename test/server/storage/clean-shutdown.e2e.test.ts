@@ -91,6 +91,24 @@ test("a startup on a full disk frees the padding of a cleanly closed log, and a 
   await member.assertNothingLost();
 });
 
+test("a startup that reclaims just enough space for the reserve keeps its small segments", {
+  skip: withoutVolumes,
+}, async () => {
+  await using volume = await PrivateVolume.create(128);
+  await using member = await CheckedMember.start({ volume, flags: ["--auto-compaction-under-pressure"] });
+  await member.write(MIB);
+  assert.equal(await member.process.stop(), 0);
+  volume.fill(20 * MIB);
+  await member.restart();
+  await member.write(4 * MIB);
+  assert.equal(await member.process.stop(), 0);
+  volume.free();
+  volume.fill(39 * MIB);
+  await member.restart();
+  assert.equal(statSync(lastSegment(member.layout)).size, 2 * MIB);
+  await member.assertNothingLost();
+});
+
 test("a startup fills a sparse last segment, unless that would use up the reserve", {
   skip: withoutVolumes,
 }, async () => {
