@@ -34,11 +34,6 @@ export function applicationRows(seconds: number): Row<Cluster>[] {
   const uses: readonly Use[] = [
     { name: "put of 100 KB", prepare: compact, work: putLarge },
     {
-      name: "compaction, per value of 100 KB",
-      prepare: (client) => compact(client).then(async () => void (await putLarge(client))),
-      work: (client) => compact(client).then(() => large),
-    },
-    {
       name: `watch that replays ${text(versions)} changes, per event`,
       fill: (client) => putMany(client, versions, (at) => `history/${at}`, VALUE),
       work: (client) => readHistory(client, versions),
