@@ -10,7 +10,7 @@ import { type Part, runCommand } from "./part.ts";
 const SEEDS_PER_SHARD = 10_000;
 const SEEDS_OF_TRIAL = 6;
 /** Each release has its own ten million seeds. They are above one billion, where `npm run seeds` does not begin. */
-const FIRST_SEED = 1_000_000_001 + RELEASES.length * 10_000_000;
+export const FIRST_SEED = 1_000_000_001 + RELEASES.length * 10_000_000;
 
 export interface Campaign extends Run, Pick<CampaignReport, "totals" | "figures" | "wallMs"> {
   /** Coverage counters that no seed reached, and inconclusive runs. */

@@ -1,7 +1,7 @@
 // The runs of docs/evidence/reliability.md.
 import { etcdVersion } from "../../test/support/system-programs.ts";
 import { whyNoHosts } from "../../test/torture/network/impairments.ts";
-import { type Campaign, campaignPart } from "./campaign-part.ts";
+import { type Campaign, campaignPart, FIRST_SEED } from "./campaign-part.ts";
 import { type Part, type Parts, type Printed, type Program, programPart, Refusal, runCommand } from "./part.ts";
 import { type Tabulated, tableFrom } from "./printed-table.ts";
 
@@ -40,32 +40,32 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
   differential: programPart<Printed>({
     minutes: 1,
     command: "node test/etcd/differential.ts",
-    size: { real: "--seeds 1..150", tiny: "--seeds 1..2" },
+    size: { real: `--seeds ${FIRST_SEED}..${FIRST_SEED + 149}`, tiny: "--seeds 1..2" },
     async run(command) {
       const printed = await runCommand(command, { verdict: / \d+ differences$/m });
       return { ...printed, peer: `etcd ${etcdVersion()}` };
     },
     hasFailed,
   }),
-  kills: torturePart(2, { real: "--kills 20 --seed 7", tiny: "--kills 1 --clients 3 --seed 7" }),
+  kills: torturePart(2, { real: `--kills 20 --seed ${FIRST_SEED}`, tiny: "--kills 1 --clients 3 --seed 7" }),
   network: torturePart(2, {
-    real: "--network-faults 17 --secure --clients 8 --seed 7",
+    real: `--network-faults 17 --secure --clients 8 --seed ${FIRST_SEED}`,
     tiny: "--network-faults 1 --clients 3 --seed 7",
   }),
   soak: programPart({
     minutes: 2.5,
     command: "node test/torture/soak/soak.ts",
-    size: { real: "--minutes 2 --programs 200 --seed 7", tiny: "--minutes 0.5 --programs 4 --seed 7" },
+    size: { real: `--minutes 2 --programs 200 --seed ${FIRST_SEED}`, tiny: "--minutes 0.5 --programs 4 --seed 7" },
     run: (command) => runCommand(command, { verdict: VIOLATIONS }),
     hasFailed,
   }),
   unattended: torturePart(5.5, {
-    real: "--year --minutes 5 --seed 7",
+    real: `--year --minutes 5 --seed ${FIRST_SEED}`,
     tiny: "--year --minutes 1 --only wiped --seed 7",
   }),
-  // The growth check needs six rounds, which can take longer than ten minutes.
-  endurance: torturePart(12, {
-    real: "--endurance --minutes 10 --rounds 6 --seed 7",
+  // A member's memory grows for about ten minutes, so the growth check compares the two thirds after that.
+  endurance: torturePart(32, {
+    real: `--endurance --minutes 30 --rounds 6 --seed ${FIRST_SEED}`,
     tiny: "--endurance --minutes 1 --rounds 1 --seed 7",
   }),
   engine: programPart({
@@ -78,7 +78,7 @@ export const RELIABILITY_PARTS: Parts<ReliabilityResults> = {
   pm2: programPart({
     minutes: 1.5,
     command: "node test/embedded/pm2/main.ts",
-    size: { real: "--seconds 40 --kills 6", tiny: "--seconds 1 --kills 1" },
+    size: { real: `--seconds 40 --kills 6 --seed ${FIRST_SEED}`, tiny: "--seconds 1 --kills 1" },
     run: tableFrom,
   }),
   programs: programPart({
