@@ -64,6 +64,11 @@ export class ServerStream extends Stream {
     this.port.enqueue(this);
   }
 
+  /** Counts the response as complete although its trailers are delayed, so that the client may reset the stream. */
+  expectReset(): void {
+    this.answer = "complete";
+  }
+
   /** Called by the connection when all queued data has been sent. Ends the stream or notifies the listener. */
   dataSent(): void {
     if (!this.isClosed) {

@@ -98,6 +98,7 @@ test("a Go client's call is cancelled at its deadline, but the status is sent a 
 test("a Go client's reset after the deadline leaves no timer, and the call still counts as timed out", () => {
   const { clock, stream, statuses } = startCall(never, { userAgent: GO, timeoutMs: 200 });
   clock.pass(200);
+  assert.equal(stream.answer, "complete", "the reset does not count towards the connection's limit");
   stream.cancel();
   assert.equal(clock.timers.size, 0);
   assert.deepEqual(statuses, [DEADLINE_EXCEEDED]);

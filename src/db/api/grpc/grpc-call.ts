@@ -370,6 +370,7 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
     this.delayedStatus = this.connection.host.clock.after(GO_DEADLINE_GRACE_MS, () =>
       this.stream.sendTrailers(trailers),
     );
+    this.stream.expectReset();
     try {
       this.finish(error.status);
     } catch (thrown) {
