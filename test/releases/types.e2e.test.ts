@@ -62,7 +62,8 @@ test("the options type of every method of Client is exported", () => {
   const types = new Set(read("client.ts").match(/(?<=: )\w+Options\b/g));
   const exported = new Set(read("index.ts").match(/\w+/g));
   assert.ok(types.has("LockOptions"));
-  assert.deepEqual([...types.difference(exported)], []);
+  const missing = [...types].filter((type) => !exported.has(type));
+  assert.deepEqual(missing, []);
 });
 
 test("typeBreaks detects each kind of breaking change injected into the current declarations", () => {
