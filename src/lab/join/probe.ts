@@ -179,7 +179,13 @@ export class StartProbe {
       if (messages.some(isHarmful)) this.#context.discardVolume(this.#machine);
       else host.peers.send(messages);
     };
-    return { ...host, peers: { ...host.peers, send } };
+    // If its old configuration has no other member, the member elects itself without sending a message.
+    const leaderChanged = (leader: bigint, term: number): void => {
+      host.observer?.leaderChanged?.(leader, term);
+      const isLeader = this.#machine.server?.member?.replicated.replica.role === "leader";
+      if (isLeader && !this.#incarnation.isDead) this.#context.discardVolume(this.#machine);
+    };
+    return { ...host, peers: { ...host.peers, send }, observer: { ...host.observer, leaderChanged } };
   }
 
   async #admit(listener: PeerListener, request: JoinRequest): Promise<JoinOutcome> {

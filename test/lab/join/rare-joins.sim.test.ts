@@ -35,3 +35,18 @@ test("the simulated operator restarts the other members when the only initial pe
     faultsMs: 8000,
     incidents: [{ atMs: 7000, kind: "a new address" }],
   }));
+
+// The snapshot of the volume is taken while its member is alone. It is restored once a crash has changed the leader.
+test("the simulated operator wipes a volume that is rolled back to before its cluster had other members", () =>
+  reachExclusion("excluded: an older volume that no leader notices", {
+    sizes: [
+      { atMs: 0, hosts: 1, initialPeers: 1 },
+      { atMs: 4000, hosts: 3, initialPeers: 3 },
+    ],
+    faultsMs: 16_000,
+    faults: [
+      { atMs: 8000, kind: "crash" },
+      { atMs: 10_000, kind: "crash" },
+    ],
+    incidents: [{ atMs: 0, kind: "an older volume" }],
+  }));
