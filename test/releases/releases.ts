@@ -16,6 +16,7 @@ export const RELEASES = [
   "6a7e1b27",
   "aed5dd1e",
   "678e37df",
+  "51d50347",
 ] as const;
 
 export type Release = (typeof RELEASES)[number];
@@ -31,6 +32,7 @@ export const CLUSTER_VERSIONS: Readonly<Record<Release, number>> = {
   "6a7e1b27": 7,
   aed5dd1e: 7,
   "678e37df": 7,
+  "51d50347": 7,
 };
 
 export const FIXTURES = path.join(ROOT, "test", "fixtures", "releases");

@@ -45,6 +45,7 @@ const DIFFERENCES: Readonly<Record<Release, readonly string[]>> = {
   "6a7e1b27": [],
   aed5dd1e: [],
   "678e37df": [],
+  "51d50347": [],
 };
 
 const today = declarationsOf(ROOT);
