@@ -1,5 +1,5 @@
 // The releases with which the benchmarks compare this checkout.
-import { existsSync, unlinkSync } from "node:fs";
+import { unlinkSync } from "node:fs";
 import path from "node:path";
 import { copyPackages } from "../scripts/evidence/checkout.ts";
 import { checkOut, type Release, skipWithout } from "../test/releases/releases.ts";
@@ -19,7 +19,6 @@ export function buildPreviousRelease(release: Release = PREVIOUS_RELEASE.commit)
   const checkout = checkOut(release);
   unlinkSync(path.join(checkout, "node_modules"));
   copyPackages(path.join(ROOT, "node_modules"), path.join(checkout, "node_modules"));
-  const hasBundler = existsSync(path.join(checkout, "scripts/bundle/main.mjs")); // the first release has none
-  if (hasBundler) bundlePackage(checkout);
+  bundlePackage(checkout);
   return checkout;
 }

@@ -10,7 +10,7 @@ import { bundledCheckout } from "../deploy/kubernetes/node/images.ts";
 import { isReady, type Pod } from "../deploy/kubernetes/node/pod-spec.ts";
 import { Witness } from "../deploy/kubernetes/witness.ts";
 import { Section } from "../docs/manual/page.ts";
-import { RELEASES } from "../releases/releases.ts";
+import { LAST_RELEASE } from "../releases/releases.ts";
 import { KEELSON, ROOT } from "../support/repository.ts";
 import { RunningProgram } from "../support/run-program.ts";
 import { GUEST_PROGRAMS, type Guest } from "./guest.ts";
@@ -40,7 +40,7 @@ export const kubernetes: Part = {
 /** The image of the newest release is the current image, with that release's programs in another layer. */
 async function prepare(): Promise<void> {
   const image = await keelsonImage();
-  const checkout = await bundledCheckout(RELEASES.at(-1) ?? assert.fail("there is no release"));
+  const checkout = await bundledCheckout(LAST_RELEASE);
   cpSync(path.join(checkout, "deploy/chart"), "released-chart", { recursive: true });
   for (const name of ["dist/programs", "package.json"])
     cpSync(path.join(checkout, name), path.join("released/opt/keelson", name), { recursive: true });

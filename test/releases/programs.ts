@@ -1,4 +1,4 @@
-// Lists the compatibility programs that were written from each release's manual, and runs them in a user's project.
+// Lists the sample programs that were written from the manual, and runs them in a user's project.
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
@@ -8,7 +8,7 @@ import { freePorts } from "../support/cluster/ports.ts";
 import { ROOT } from "../support/repository.ts";
 import { inheritedEnvironment, runProgram } from "../support/run-program.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { CLUSTER_VERSIONS, checkOut, FIXTURES, fixtureOf, RELEASES, type Release } from "./releases.ts";
+import { checkOut, FIXTURES, fixtureOf, LAST_RELEASE, RELEASES, type Release } from "./releases.ts";
 import { transcriptOf } from "./transcript.ts";
 
 /** Shorter than the 300 s test timeout, so that the steps before a hang are reported. */
@@ -18,49 +18,39 @@ const RUN_TIMEOUT_MS = 240_000;
 const FOREIGN_VARIABLES = /^(KEELSON_|ETCDCTL_|NODE_TEST_|FORCE_COLOR$)/;
 
 export interface Program {
-  /** Its release and its file, such as "59485f49/client.mjs". */
+  /** The release that first documented its features, and its file, such as "59485f49/client.mjs". */
   readonly name: string;
   readonly file: string;
-  /** The releases that must support the program: its own, and all later ones. */
-  readonly releases: readonly Release[];
 }
 
-/** A built package. It has no sources, so its launchers run what a user would run. */
-export interface Package {
-  readonly directory: string;
-  readonly clusterVersion: number;
-}
-
-export const PROGRAMS: readonly Program[] = RELEASES.flatMap((release, at) =>
+export const PROGRAMS: readonly Program[] = RELEASES.flatMap((release) =>
   readdirSync(fixtureOf(release, "programs")).map((name) => ({
     name: `${release}/${name}`,
     file: path.join(fixtureOf(release, "programs"), name),
-    releases: RELEASES.slice(at),
   })),
 );
 
-/** The fixture with the transcript of a program under the code of a release. */
-export function transcriptFile({ name }: Program, release: Release): string {
-  return fixtureOf(release, path.join("transcripts", `${name}.txt`));
+/** The fixture with the transcript of a program under the last release. */
+export function transcriptFile({ name }: Program): string {
+  return fixtureOf(LAST_RELEASE, path.join("transcripts", `${name}.txt`));
 }
 
-/** Builds the code of a release with its own scripts. */
-export async function buildRelease(release: Release): Promise<Package> {
+/** Builds a release, and returns the package's directory. Without sources, its launchers run what a user would run. */
+export async function buildRelease(release: Release): Promise<string> {
   const directory = checkOut(release);
-  const compiler = ["node_modules/typescript/bin/tsc", "--project", "tsconfig.build.json", "--noCheck"];
-  await runNode(release === "d036a0c" ? compiler : ["scripts/bundle/main.mjs"], directory);
+  await runNode(["scripts/bundle/main.mjs"], directory);
   rmSync(path.join(directory, "src"), { recursive: true });
-  return { directory, clusterVersion: CLUSTER_VERSIONS[release] };
+  return directory;
 }
 
 /** Builds today's code, outside the clone. */
-export async function buildToday(): Promise<Package> {
+export async function buildToday(): Promise<string> {
   const directory = temporaryDirectory();
   await runNode(["scripts/bundle/main.mjs", "--into", directory], ROOT);
   for (const file of ["bin", "package.json"])
     cpSync(path.join(ROOT, file), path.join(directory, file), { recursive: true });
   symlinkSync(path.join(ROOT, "node_modules"), path.join(directory, "node_modules"));
-  return { directory, clusterVersion: NEWEST_VERSION };
+  return directory;
 }
 
 async function runNode(words: readonly string[], cwd: string): Promise<void> {
@@ -74,23 +64,23 @@ async function runNode(words: readonly string[], cwd: string): Promise<void> {
  */
 export async function runInProject(
   { file }: Program,
-  built: Package,
+  built: string,
 ): Promise<{ readonly transcript: string; readonly stderr: string }> {
   const name = path.basename(file);
   const project = temporaryDirectory();
   cpSync(path.join(FIXTURES, "support"), project, { recursive: true });
   cpSync(file, path.join(project, name));
   mkdirSync(path.join(project, "node_modules"));
-  symlinkSync(built.directory, path.join(project, "node_modules", "keelson"));
+  symlinkSync(built, path.join(project, "node_modules", "keelson"));
 
   await using cleanup = new AsyncDisposableStack();
   const endpoint = /^(client|command-line)/.test(name) ? await startMember(built, cleanup) : undefined;
   const inherited = Object.entries(inheritedEnvironment()).filter(([key]) => !FOREIGN_VARIABLES.test(key));
-  const searched = [path.join(built.directory, "bin"), path.dirname(process.execPath), process.env["PATH"]];
+  const searched = [path.join(built, "bin"), path.dirname(process.execPath), process.env["PATH"]];
   const env = {
     ...Object.fromEntries(inherited),
     PATH: searched.join(path.delimiter),
-    NODE_COMPILE_CACHE: path.join(built.directory, "cache"),
+    NODE_COMPILE_CACHE: path.join(built, "cache"),
     KEELSON_ENDPOINTS: endpoint,
     FREE_ADDRESSES: (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join(","),
   };
@@ -99,9 +89,9 @@ export async function runInProject(
   return { transcript: transcriptOf(outcome), stderr: outcome.stderr };
 }
 
-/** Starts a member, and resolves with its endpoint once it has reached its newest cluster version. */
-async function startMember({ directory, clusterVersion }: Package, cleanup: AsyncDisposableStack): Promise<string> {
-  const member = cleanup.use(await Cluster.start({ product: "keelson", checkout: directory })).member(0);
-  if (clusterVersion > 1) await member.logs(`cluster version ${clusterVersion}`);
+/** Starts a member from a built package, and resolves with its endpoint. */
+async function startMember(checkout: string, cleanup: AsyncDisposableStack): Promise<string> {
+  const member = cleanup.use(await Cluster.start({ product: "keelson", checkout })).member(0);
+  await member.logs(`cluster version ${NEWEST_VERSION}`);
   return new URL(member.clientUrl).host;
 }

@@ -102,7 +102,10 @@ for (const release of RELEASES) {
     test("a crashed member's data directory opens with all its data, and its auth token stays valid", async (t) => {
       const member = await start(t, "alone", identityFlags("first"));
       await assertIntact(member);
-      if (tokens !== undefined) await assertReader(member, tokens.signed);
+      if (tokens === undefined) return;
+      // The tokens of 0.1.0 have no time of issue, so their users must log in again.
+      if (release === "915ba75") await assert.rejects(post(member, READ, tokens.signed), /invalid auth token/);
+      else await assertReader(member, tokens.signed);
     });
 
     test("a joined member's data directory serves local reads without a quorum, and accepts its JWT", async (t) => {

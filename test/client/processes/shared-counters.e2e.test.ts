@@ -1,26 +1,23 @@
-// Current clients and those of 0.4.0 increment and drain the same counter without losing a count.
+// Current clients and those of the last release increment and drain the same counter without losing a count.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
-import { NEWEST_VERSION } from "../../../src/db/replica/index.ts";
-import { checkOut, skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
+import { checkOut, LAST_RELEASE, skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { PRODUCTS } from "../../support/cluster/member-process.ts";
 import { skipWithout } from "../../support/system-programs.ts";
 
-const RELEASE = "fd19d06f";
 const ROUNDS = 4;
 const INCREMENTS_PER_ROUND = 10;
 
 let released: Promise<{ readonly Client: typeof Client }> | undefined;
 
 for (const product of PRODUCTS) {
-  const skip = skipWithoutRelease(RELEASE) || (product === "etcd" && skipWithout("etcd"));
-  test(`current clients and a client of ${RELEASE} share a counter on ${product}`, { skip }, async () => {
-    released ??= import(path.join(checkOut(RELEASE), "src", "client", "index.ts"));
+  const skip = skipWithoutRelease(LAST_RELEASE) || (product === "etcd" && skipWithout("etcd"));
+  test(`current clients and a client of ${LAST_RELEASE} share a counter on ${product}`, { skip }, async () => {
+    released ??= import(path.join(checkOut(LAST_RELEASE), "src", "client", "index.ts"));
     await using cluster = await Cluster.start({ product, size: 1 });
-    if (product === "keelson") await cluster.member(0).logs(`cluster version ${NEWEST_VERSION}`);
     const options = { endpoints: cluster.endpoints, dialTimeoutMs: 60_000, dialKeepAliveTimeoutMs: 60_000 };
     await using old = new (await released).Client(options);
     await using first = new Client(options);

@@ -4,7 +4,7 @@ import path from "node:path";
 import { after, before, describe, test } from "node:test";
 import { Etcd3 } from "etcd3";
 import { Client, op } from "../../../src/client/index.ts";
-import { checkOut, type Release, skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
+import { checkOut, LAST_RELEASE, skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { PRODUCTS } from "../../support/cluster/member-process.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -13,19 +13,15 @@ import { skipWithout } from "../../support/system-programs.ts";
 
 /** etcd3 puts its elections under this prefix. */
 const NAME = "election/shared";
-/** The last release that treated every key under the lock's name as a contender. */
-const RELEASE = "59485f49";
-/** The last release in which each waiter had its own watch. */
-const UNSHARED_RELEASE = "fd19d06f";
 
 /** Each waits for the lock, and resolves with the function that releases it. */
 const RIVALS = [
   { name: "etcdctl lock", skip: skipWithout("etcdctl"), acquire: byEtcdctl },
   { name: "an election of etcd3", skip: false, acquire: byEtcd3 },
-  { name: `the client of ${RELEASE}`, skip: skipWithoutRelease(RELEASE), acquire: byRelease },
+  { name: `the client of ${LAST_RELEASE}`, skip: skipWithoutRelease(LAST_RELEASE), acquire: byRelease },
 ];
 
-const clientModules = new Map<Release, Promise<{ readonly Client: typeof Client }>>();
+let released: Promise<{ readonly Client: typeof Client }> | undefined;
 
 for (const product of PRODUCTS) {
   describe(`shared locks on ${product}`, { skip: product === "etcd" && skipWithout("etcd") }, () => {
@@ -61,11 +57,11 @@ for (const product of PRODUCTS) {
       });
     }
 
-    const skip = skipWithoutRelease(UNSHARED_RELEASE);
-    test(`a lock is mutually exclusive between current clients and a client of release ${UNSHARED_RELEASE}`, {
+    const skip = skipWithoutRelease(LAST_RELEASE);
+    test(`a lock is mutually exclusive between current clients and a client of release ${LAST_RELEASE}`, {
       skip,
     }, async () => {
-      await using old = await clientOf(UNSHARED_RELEASE, cluster.endpoints);
+      await using old = await releasedClient(cluster.endpoints);
       await using first = new Client({ endpoints: cluster.endpoints });
       await using second = new Client({ endpoints: cluster.endpoints });
       const fences: number[] = [];
@@ -107,14 +103,13 @@ async function byEtcd3({ clientUrls }: Cluster): Promise<() => Promise<unknown>>
   return () => campaign.resign().finally(() => client.close());
 }
 
-async function clientOf(release: Release, endpoints: Cluster["endpoints"]): Promise<Client> {
-  const loading = clientModules.get(release) ?? import(path.join(checkOut(release), "src", "client", "index.ts"));
-  clientModules.set(release, loading);
-  return new (await loading).Client({ endpoints });
+async function releasedClient(endpoints: Cluster["endpoints"]): Promise<Client> {
+  released ??= import(path.join(checkOut(LAST_RELEASE), "src", "client", "index.ts"));
+  return new (await released).Client({ endpoints });
 }
 
 async function byRelease({ endpoints }: Cluster): Promise<() => Promise<unknown>> {
-  const client = await clientOf(RELEASE, endpoints);
+  const client = await releasedClient(endpoints);
   const lock = await client.lock(NAME);
   return () => lock.release().finally(() => client.close());
 }
