@@ -204,13 +204,13 @@ describe("CLI database commands", () => {
     }
   });
 
-  test("a password from standard input may have a byte order mark, CRLF or UTF-16 encoding", async () => {
+  test("a password from standard input may have a byte order mark and CRLF, but must be UTF-8", async () => {
     const utf16 = Buffer.from("\uFEFFgrün\r\n", "utf16le");
     assert.equal((await run(["user", "add", "bob"], "\uFEFFgrün\r\n")).stdout, "User bob created\n");
     await ok("auth", "enable");
     try {
       assert.match(await ok("user", "get", "bob", "--user", "bob:grün"), /^User: bob/);
-      assert.match((await run(["user", "get", "bob", "--user", "bob"], utf16)).stdout, /^User: bob/);
+      assert.match((await run(["user", "get", "bob", "--user", "bob"], utf16)).stderr, /not UTF-8 text; .*iconv/);
     } finally {
       await ok("auth", "disable", "--user", "root:r");
     }

@@ -143,7 +143,7 @@ for (const product of PRODUCTS) {
       await client.put("d/1000", "v");
       await client.put("d/1001", "old");
       const { header } = await client.put("d/1002", "held", { ttlSeconds: 600 });
-      const input = Buffer.from(`\ufeff${records("d/", 4).replaceAll("\n", "\r\n\r\n")}`, "utf16le");
+      const input = Buffer.from(`\ufeff${records("d/", 4).replaceAll("\n", "\r\n\r\n")}`);
       assert.match((await run(["import", "--dry-run"], input)).stdout, /^update d\/1001\ncreate d\/1003\nDry run/);
       const invalid = await run(["import"], `${records("d/", 200)}{`);
       assert.match(invalid.stderr, /standard input: line 201: not JSON/);

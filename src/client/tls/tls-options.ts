@@ -19,7 +19,7 @@ import {
 
 /**
  * Certificates or a private key in PEM format, given as content or as a file path. Files are read again whenever the
- * client reconnects, so you can renew certificates without a restart. The encoding is UTF-8 or UTF-16, and a private
+ * client reconnects, so you can renew certificates without a restart. The encoding is UTF-8, and a private
  * key must not be encrypted.
  */
 export type PemSource = string | Uint8Array | { readonly file: string };

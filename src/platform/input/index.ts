@@ -1,4 +1,4 @@
-// User input: text files, as any editor or shell saves them, and standard input.
+// User input: UTF-8 text files and standard input.
 export { InputError, inputErrorOf } from "./input-error.ts";
 export { DATA_BYTES_MAX, SETTINGS_BYTES_MAX } from "./limits.ts";
 export { nextLine } from "./next-line.ts";

@@ -24,6 +24,14 @@ for (const { name, join } of PEM_STYLES) {
   });
 }
 
+test("a PEM block in UTF-16 is rejected, also if it was appended to a valid file", () => {
+  const list = pem("X509 CRL", revocationList(one, [7n]));
+  const littleEndian = (text: string) => Buffer.from(text, "utf16le");
+  for (const block of [littleEndian(`\ufeff${list}`), littleEndian(list), littleEndian(list).swap16()])
+    for (const file of [block, Buffer.concat([Buffer.from(list), block])])
+      assert.throws(() => revocationListsIn(file), /is not UTF-8 text; .*iconv/);
+});
+
 test("the PEM reader never silently drops a certificate from a truncated or corrupt bundle", () => {
   const bundle = one.cert + two.cert;
   const boundary = "-----BEGIN CERTIFICATE-----".length;

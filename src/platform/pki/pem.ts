@@ -1,10 +1,11 @@
 // The PEM (RFC 7468) parser shared by members, the client and `keelson cert`.
 //
 // PEM files are edited and concatenated with every kind of tool. A bundle may have a byte order mark before each block,
-// no newline between two blocks, comments in any code page, or one part in UTF-16. The blocks themselves are ASCII. So
-// the reader drops the zero bytes of UTF-16, looks for the boundaries, and ignores the text between blocks. OpenSSL
-// never sees the file, only what Node exports from the parsed blocks.
+// no newline between two blocks, or comments in any code page, which etcd accepts too. The blocks themselves are ASCII.
+// So the reader looks for the boundaries, and ignores the text between blocks. OpenSSL never sees the file, only what
+// Node exports from the parsed blocks.
 import type { KeyObject, X509Certificate } from "node:crypto";
+import { NOT_UTF8 } from "../../base/index.ts";
 import { EXTENDED_KEY_USAGE } from "./certificate.ts";
 import { CertificateError } from "./certificate-error.ts";
 import { elementsOf, oidOf, sequenceOf } from "./der.ts";
@@ -25,7 +26,9 @@ export interface PemBlock {
 export type OnSkipped = (problem: string) => void;
 
 /** A commented-out line, or a boundary. */
-const TOKEN = /^(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)?[ \t]*#.*$|-----(BEGIN|END) ([A-Z0-9 ]+)-----/gm;
+const TOKEN = /^(?:\xef\xbb\xbf)?[ \t]*#.*$|-----(BEGIN|END) ([A-Z0-9 ]+)-----/gm;
+/** The dashes of a boundary in UTF-16. Such a block, perhaps a revocation list, must not be skipped as mere text. */
+const WIDE_BOUNDARY = "-\0-\0-\0-\0-";
 const HEADER = /^[ \t]*[\w-]+:.*$/gm;
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
 
@@ -38,7 +41,8 @@ const KEY_TYPES = ["pkcs8", "pkcs1", "sec1"] as const;
  * `onSkipped`, which also throws by default.
  */
 export function readPem(source: PemText, onSkipped: OnSkipped = fail): readonly PemBlock[] {
-  const text = Buffer.from(source).toString("latin1").replaceAll("\0", "");
+  const text = Buffer.from(source).toString("latin1");
+  if (text.includes(WIDE_BOUNDARY)) fail(`is ${NOT_UTF8}`);
   const lineAt = (index: number): number => text.slice(0, index).split("\n").length;
   const reportIncomplete = ({ index }: RegExpExecArray): void =>
     onSkipped(`has an incomplete PEM block at line ${lineAt(index)}`);

@@ -14,8 +14,9 @@ test("JWT keys are parsed like other PEM files, and errors include the file name
     return jwtOptionsOf(new Map(Object.entries({ "sign-method": "ES256", [name]: file })));
   };
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const utf16 = Buffer.from(`\ufeff${privateKey.export({ type: "sec1", format: "pem" })}`, "utf16le");
-  for (const name of ["priv-key", "pub-key"]) assert.ok(optionsFor(name, utf16)?.verifyingKey.equals(publicKey), name);
+  const withBom = `\ufeff${privateKey.export({ type: "sec1", format: "pem" })}`;
+  for (const name of ["priv-key", "pub-key"])
+    assert.ok(optionsFor(name, withBom)?.verifyingKey.equals(publicKey), name);
   const encrypted = privateKey.export({ type: "pkcs8", format: "pem", cipher: "aes-128-cbc", passphrase: "secret" });
   assert.throws(() => optionsFor("priv-key", encrypted), /--auth-token: .*key\.pem is encrypted/);
 });

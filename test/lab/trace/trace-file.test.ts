@@ -103,7 +103,6 @@ test("a trace that other tools recompressed or re-encoded is readable despite it
     packed: gzipSync(text),
     unpacked: gunzipSync(readFileSync(gzipped)),
     windows: Buffer.from(windows),
-    powershell: Buffer.from(windows, "utf16le"),
   })) {
     const file = path.join(directory, name);
     writeFileSync(file, bytes);

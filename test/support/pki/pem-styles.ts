@@ -17,7 +17,6 @@ const style = (name: string, isReadByGo: boolean, write: (block: string, at: num
 });
 
 const crlf = (text: string): string => text.replaceAll("\n", "\r\n");
-const utf16 = (text: string): Buffer => Buffer.from(text, "utf16le");
 
 export const PLAIN = style("plain", true, (block) => block);
 
@@ -32,7 +31,4 @@ export const PEM_STYLES: readonly PemStyle[] = [
   style("no newline between blocks", false, (block) => block.trimEnd()),
   style("indented", false, (block) => block.replaceAll(/^/gm, "    ")),
   style("a BOM before each block", false, (block) => BOM + crlf(block)),
-  style("UTF-16LE", false, (block) => utf16(BOM + crlf(block))),
-  style("UTF-16BE", false, (block) => utf16(BOM + block).swap16()),
-  style("UTF-8 and UTF-16 mixed", false, (block, at) => (at % 2 === 0 ? block : utf16(BOM + block))),
 ];

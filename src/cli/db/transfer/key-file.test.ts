@@ -1,7 +1,6 @@
 // The formats of export and import: exact round trips, and errors that name their line.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { decodeTextFile } from "../../../platform/input/index.ts";
 import { formatRecord, parseKeyFile } from "./key-file.ts";
 
 const FIRST = '{"key":"a","value":"1"}';
@@ -93,12 +92,6 @@ test("only records with Consul's flags field are decoded from base64", () => {
     entries.map(({ key, value, hasFlags = false }) => `${key}=${value} ${hasFlags}`),
     ["a=true false", "b/= true", "c/= false", "d=dHJ1ZQ== false"],
   );
-});
-
-test("a text encoding error reports its line number", () => {
-  const utf16 = (): Buffer => Buffer.from("a\u010a\u0a05\n\n\udc00\nb\n", "utf16le");
-  for (const bytes of [Buffer.from("a\n\ncaf\xe9\nb\n", "latin1"), utf16(), utf16().swap16()])
-    assert.throws(() => decodeTextFile(bytes), { line: 3 });
 });
 
 test("only undecoded values that look like Consul's cause a warning", () => {
