@@ -29,4 +29,3 @@ export {
 } from "./revocation-file.ts";
 export { isIssuedBy, type RevocationOptions, revokeCertificates } from "./revoke.ts";
 export { DAY_MS } from "./signature.ts";
-export { loadTrustedPemWriter, type TrustedPemWriter } from "./trusted-pem.ts";

@@ -13,7 +13,6 @@ import {
   privateKeyIn,
   revocationListsIn,
 } from "../../platform/pki/index.ts";
-import type { TrustedPemWriter } from "../certificates/index.ts";
 import type { KeyPairFiles, TlsSettings } from "../config/tls-flags.ts";
 import { CertificatePolicy } from "./certificate-policy.ts";
 import { type CertificateFile, certificateWarnings } from "./certificate-warnings.ts";
@@ -54,15 +53,8 @@ export function tlsFilesOf({ certificate, callingCertificate, caFile, crlFile }:
   return [...pairs, caFile, crlFile].filter((file) => file !== undefined);
 }
 
-/**
- * Builds the TLS context, and throws a one-line error if a file is unusable. Pass `trustedPem` for the peer side: with
- * CAs in that format, OpenSSL verifies as it did in Keelson 0.1, which the policy uses as a fallback.
- */
-export function createTlsContext(
-  settings: TlsSettings,
-  files: FileContents,
-  trustedPem?: TrustedPemWriter,
-): TlsContext {
+/** Builds the TLS context, and throws a one-line error if a file is unusable. */
+export function createTlsContext(settings: TlsSettings, files: FileContents): TlsContext {
   const { certificate, callingCertificate, caFile, crlFile } = settings;
   const accepting = certificate && readKeyPair(certificate, files);
   const calling = callingCertificate === undefined ? accepting : readKeyPair(callingCertificate, files);
@@ -71,7 +63,7 @@ export function createTlsContext(
   const skip = (problem: string): void => void skipped.push(`${caFile} ${problem}: that part is ignored`);
   const cas = caFile === undefined ? undefined : readCertificates(caFile, files, skip);
   const revocationLists = crlFile === undefined ? [] : read(crlFile, files, revocationListsIn);
-  const trust = cas && trustOptionsOf(cas, trustedPem);
+  const trust = cas && trustOptionsOf(cas);
   return {
     accepting: accepting && secureContextOf(settings, accepting, trust),
     calling: secureContextOf(settings, calling, trust),
@@ -88,12 +80,8 @@ export function expiryOfKeyPair(pair: KeyPairFiles, files: FileContents): number
   return Math.min(...expiriesOf([readKeyPair(pair, files)], undefined).map(({ expiresMs }) => expiresMs));
 }
 
-/** In both forms, as in Go, an intermediate CA is trusted without its root. */
-function trustOptionsOf(
-  { certificates }: CertificateFile,
-  trustedPem: TrustedPemWriter | undefined,
-): SecureContextOptions {
-  if (trustedPem !== undefined) return { ca: certificates.map(({ x509 }) => trustedPem(x509)) };
+/** As in Go, an intermediate CA is trusted without its root. */
+function trustOptionsOf({ certificates }: CertificateFile): SecureContextOptions {
   return { ca: certificates.map(({ x509 }) => x509.toString()), allowPartialTrustChain: true };
 }
 

@@ -1,11 +1,9 @@
-// Presents generated certificates to etcd, Keelson and release 915ba75, and compares which ones each accepts.
+// Presents generated certificates to etcd and Keelson, and compares which ones each accepts.
 import { existsSync } from "node:fs";
 import path from "node:path";
-import { checkOut } from "../../releases/releases.ts";
 import { ETCD_35, etcdVersion } from "../../support/system-programs.ts";
-import { isRevoked, STATED_DIFFERENCES } from "./differences.ts";
+import { STATED_DIFFERENCES } from "./differences.ts";
 import { generatePki, type Offer, type Pki } from "./generate.ts";
-import { checkOutPatched } from "./patched-release.ts";
 import { askAcceptingMember, type Outcome, offerTo, ROLES, type Role } from "./verifiers.ts";
 
 export interface CampaignOptions {
@@ -32,24 +30,18 @@ interface Comparison {
 interface Admissions {
   readonly etcd: boolean;
   readonly keelson: boolean;
-  /** Release 915ba75. Checked only for peer roles. */
-  readonly previous: boolean;
-  /** Release 915ba75 with fixes for the bugs that make it reject valid certificates. */
-  readonly patchedPrevious: boolean;
   /** etcd admits the same certificate if the caller leaves out the CAs that are in the member's CA file. */
   readonly etcdWithoutTrusted: boolean;
 }
 
 const RUNS_MAX = 4;
-const LEGACY_WARNING = "accepted a peer's certificate that etcd would refuse";
 
 export async function runCampaign({ seeds, onFailure }: CampaignOptions): Promise<CampaignResult> {
   if (existsSync(ETCD_35)) process.env["PATH"] = [ETCD_35, process.env["PATH"]].join(path.delimiter);
-  const previous = checkOut("915ba75");
   const counts = new Map<string, number>();
   const failures: string[] = [];
   for (const seed of seeds) {
-    for (const { kind, failure } of await compareSeed(seed, previous)) {
+    for (const { kind, failure } of await compareSeed(seed)) {
       counts.set(kind, (counts.get(kind) ?? 0) + 1);
       if (failure === undefined) continue;
       const report = `seed ${seed}: ${failure}\n  replay: node test/etcd/certificates.ts --seeds ${seed}`;
@@ -69,36 +61,26 @@ export async function runCampaign({ seeds, onFailure }: CampaignOptions): Promis
  * On a busy machine, a member may drop a connection that it would have accepted, but it never accepts one by accident.
  * Certificates with an unexpected result are therefore retried, and count as accepted if any run accepts them.
  */
-async function compareSeed(seed: number, previous: string): Promise<readonly Comparison[]> {
+async function compareSeed(seed: number): Promise<readonly Comparison[]> {
   const pki = generatePki(seed);
-  const runs = [await runAll(pki, previous)];
+  const runs = [await runAll(pki)];
   for (;;) {
     const comparisons = compareAll(pki, runs);
     const offers = [...new Set(comparisons.flatMap(({ offer, failure }) => (failure === undefined ? [] : [offer])))];
     if (offers.length === 0 || runs.length === RUNS_MAX) return comparisons;
-    const patched = checkOutPatched();
-    const [again, patchedPrevious] = await Promise.all([
-      runAll({ ...pki, offers }, previous),
-      offerTo({ product: "keelson", checkout: patched }, { ...pki, offers }),
-    ]);
-    runs.push({ ...again, patchedPrevious });
+    runs.push(await runAll({ ...pki, offers }));
   }
 }
 
 type Run = Pick<Pki, "offers"> & { readonly [Verifier in keyof Admissions]?: Outcome | undefined };
 
-async function runAll(pki: Pki, checkout: string): Promise<Run> {
-  const [etcd, keelson, previous] = await Promise.all([
-    offerTo({ product: "etcd" }, pki),
-    offerTo({ product: "keelson" }, pki),
-    offerTo({ product: "keelson", checkout }, pki),
-  ]);
-  const isStricter = keelson.admitted.client.some((isAdmitted, at) => isAdmitted && !etcd.admitted.client[at]);
+async function runAll(pki: Pki): Promise<Run> {
+  const [etcd, keelson] = await Promise.all([offerTo("etcd", pki), offerTo("keelson", pki)]);
+  const isStricter = keelson.client.some((isAdmitted, at) => isAdmitted && !etcd.client[at]);
   return {
     offers: pki.offers,
     etcd,
     keelson,
-    previous,
     etcdWithoutTrusted: isStricter && pki.revocations ? await askWithoutTrusted(pki) : undefined,
   };
 }
@@ -112,25 +94,21 @@ async function askWithoutTrusted(pki: Pki): Promise<Outcome> {
   const isCollision = (ca: Offer["leaf"]): boolean =>
     pki.trusted.includes(ca) && pki.revocations?.serials.includes(ca.serial < 0n ? -ca.serial : ca.serial) === true;
   const offers = pki.offers.map((offer) => ({ ...offer, sent: offer.sent.filter((ca) => !isCollision(ca)) }));
-  const { clients, peers, log } = await askAcceptingMember({ product: "etcd" }, { ...pki, offers });
-  return { admitted: { client: clients, server: [], "calling peer": peers, "called peer": [] }, log };
+  const { clients, peers } = await askAcceptingMember("etcd", { ...pki, offers });
+  return { client: clients, server: [], "calling peer": peers, "called peer": [] };
 }
 
 function compareAll(pki: Pki, runs: readonly Run[]): readonly Comparison[] {
-  const hasWarned = runs.some(({ keelson }) => keelson?.log.includes(LEGACY_WARNING));
   return pki.offers.flatMap((offer, at) =>
     ROLES.map((role) => {
       const by = (verifier: keyof Admissions): boolean =>
-        runs.some((run) => run[verifier]?.admitted[role][run.offers.indexOf(offer)]);
-      const isPeer = role.endsWith("peer");
+        runs.some((run) => run[verifier]?.[role][run.offers.indexOf(offer)]);
       const admissions = {
         etcd: by("etcd"),
         keelson: by("keelson"),
-        previous: isPeer && by("previous"),
-        patchedPrevious: isPeer && by("patchedPrevious"),
         etcdWithoutTrusted: by("etcdWithoutTrusted"),
       };
-      const { kind, isRight } = classify(admissions, { offer, role, pki, hasWarned });
+      const { kind, isRight } = classify(admissions, { offer, role, pki });
       return isRight
         ? { offer, kind }
         : { offer, kind, failure: `offer ${at} as ${role}: ${kind}\n  ${describe(offer, pki)}` };
@@ -139,13 +117,8 @@ function compareAll(pki: Pki, runs: readonly Run[]): readonly Comparison[] {
 }
 
 function classify(
-  { etcd, keelson, previous, patchedPrevious, etcdWithoutTrusted }: Admissions,
-  {
-    offer,
-    role,
-    pki,
-    hasWarned,
-  }: { readonly offer: Offer; readonly role: Role; readonly pki: Pki; readonly hasWarned: boolean },
+  { etcd, keelson, etcdWithoutTrusted }: Admissions,
+  { offer, role, pki }: { readonly offer: Offer; readonly role: Role; readonly pki: Pki },
 ): { readonly kind: string; readonly isRight: boolean } {
   const right = (kind: string) => ({ kind, isRight: true });
   const wrong = (kind: string) => ({ kind: `WRONG: ${kind}`, isRight: false });
@@ -153,16 +126,8 @@ function classify(
     if (etcd) return right("both admit");
     if (etcdWithoutTrusted)
       return right("both admit, etcd only if a trusted CA with a listed serial number isn't sent");
-    if (!previous && !patchedPrevious) return wrong("only Keelson admits");
-    return hasWarned
-      ? right("admitted between members with a warning, as by 915ba75")
-      : wrong("admitted without a warning");
+    return wrong("only Keelson admits");
   }
-  // On Node 24, 915ba75 doesn't see the CAs that a caller sends. It does refuse to call such a member, so no cluster
-  // can depend on this.
-  if (previous && role === "calling peer" && offer.sent.some((ca) => isRevoked(ca, pki)))
-    return right("915ba75 admits a caller whose CA is revoked, and Keelson doesn't");
-  if (previous) return wrong("915ba75 admits this member, and Keelson doesn't");
   if (!etcd) return right("both refuse");
   const stated = STATED_DIFFERENCES.find(({ appliesTo }) => appliesTo(offer, role, pki));
   return stated === undefined ? wrong("only etcd admits") : right(`only etcd admits: ${stated.name} (${stated.why})`);

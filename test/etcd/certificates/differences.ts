@@ -71,7 +71,7 @@ export const STATED_DIFFERENCES: readonly StatedDifference[] = [
 ];
 
 /** Whether a CA's certificate is on its issuer's revocation list. */
-export function isRevoked({ issuerName, profile, serial }: Issued, { revocations }: Pki): boolean {
+function isRevoked({ issuerName, profile, serial }: Issued, { revocations }: Pki): boolean {
   const lister = revocations?.issuer.profile.subject.commonName;
   return (
     issuerName.commonName === lister &&

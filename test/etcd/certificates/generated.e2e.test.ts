@@ -1,7 +1,6 @@
 // Checks that etcd and Keelson accept the same client, server and peer certificates from generated PKIs.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { skipWithout as skipWithoutRelease } from "../../releases/releases.ts";
 import { skipWithout } from "../../support/system-programs.ts";
 import { seedsFrom } from "../differential/campaign.ts";
 import { runCampaign } from "./campaign.ts";
@@ -9,7 +8,7 @@ import { runCampaign } from "./campaign.ts";
 const SEED = Number(process.env["KEELSON_SEED"] ?? 1);
 const PKIS = 8;
 
-const skip = skipWithout("etcd", "etcdctl") || skipWithoutRelease("915ba75");
+const skip = skipWithout("etcd", "etcdctl");
 
 test(`etcd and Keelson accept the same certificates, except for documented differences (seeds from ${SEED})`, {
   skip,

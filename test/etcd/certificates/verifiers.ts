@@ -1,7 +1,7 @@
 // Presents the certificates of a PKI to etcd or Keelson, in every role in which that product verifies certificates.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { Client } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -19,31 +19,18 @@ export const ROLES = ["client", "server", "calling peer", "called peer"] as cons
 
 export type Role = (typeof ROLES)[number];
 
-export interface Verifier {
-  readonly product: Product;
-  /** The checkout of an earlier release. Only its server is tested, not its client. */
-  readonly checkout?: string;
-}
+/** For each role, whether each certificate was accepted. */
+export type Outcome = Readonly<Record<Role, readonly boolean[]>>;
 
-export interface Outcome {
-  /** For each role, whether each certificate was accepted. */
-  readonly admitted: Readonly<Record<Role, readonly boolean[]>>;
-  /** The logs of Keelson's members. */
-  readonly log: string;
-}
-
-export async function offerTo(verifier: Verifier, pki: Pki): Promise<Outcome> {
-  const [accepting, calling] = [await askAcceptingMember(verifier, pki), await askCallingMember(verifier, pki)];
-  const server = verifier.checkout === undefined ? await askClient(verifier, pki) : [];
-  return {
-    admitted: { client: accepting.clients, server, "calling peer": accepting.peers, "called peer": calling.peers },
-    log: accepting.log + calling.log,
-  };
+export async function offerTo(product: Product, pki: Pki): Promise<Outcome> {
+  const { clients, peers } = await askAcceptingMember(product, pki);
+  const called = await askCallingMember(product, pki);
+  return { client: clients, server: await askClient(product, pki), "calling peer": peers, "called peer": called };
 }
 
 /** Starts a single member, and connects to its client port and its peer port with each certificate. */
-export async function askAcceptingMember(verifier: Verifier, pki: Pki) {
-  await using setUp = await SetUp.create(verifier, pki);
+export async function askAcceptingMember(product: Product, pki: Pki) {
+  await using setUp = await SetUp.create(product, pki);
   const [clientPort = 0] = await freePorts(1);
   const { member, peerPort } = setUp;
   setUp.start(["--listen-client-urls", `${member.clientUrl},https://127.0.0.1:${clientPort}`]);
@@ -53,24 +40,24 @@ export async function askAcceptingMember(verifier: Verifier, pki: Pki) {
     clients.push(await isServed(clientPort, offer));
     peers.push(await isServed(peerPort, offer));
   }
-  return { clients, peers, log: await setUp.finish() };
+  return { clients, peers };
 }
 
 /** Starts a member whose --initial-cluster lists one server per certificate, and reports which servers it trusts. */
-async function askCallingMember(verifier: Verifier, pki: Pki) {
-  await using setUp = await SetUp.create(verifier, pki);
+async function askCallingMember(product: Product, pki: Pki) {
+  await using setUp = await SetUp.create(product, pki);
   using servers = new DisposableStack();
   const probes = (await Promise.all(pki.offers.map(serveOffer))).map((probe) => servers.use(probe));
   const others = probes.map(({ url }, at) => `offer-${at}=${url}`);
   setUp.start(["--initial-cluster", [`m1=https://127.0.0.1:${setUp.peerPort}`, ...others].join(",")]);
   const peers = await Promise.race([Promise.all(probes.map(({ isTrusted }) => isTrusted)), setUp.member.ended()]);
-  if (!Array.isArray(peers)) throw new Error(`${verifier.product} exited before it had called all servers`);
-  return { peers, log: await setUp.finish() };
+  if (!Array.isArray(peers)) throw new Error(`${product} exited before it had called all servers`);
+  return peers;
 }
 
-async function askClient(verifier: Verifier, pki: Pki): Promise<readonly boolean[]> {
-  await using setUp = await SetUp.create(verifier, pki);
-  const call = verifier.product === "etcd" ? callWithEtcdctl : callWithClient;
+async function askClient(product: Product, pki: Pki): Promise<readonly boolean[]> {
+  await using setUp = await SetUp.create(product, pki);
+  const call = product === "etcd" ? callWithEtcdctl : callWithClient;
   const ask = async (offer: Offer): Promise<boolean> => {
     using probe = await serveOffer(offer);
     return await call(probe, setUp.files.ca);
@@ -101,7 +88,7 @@ async function callWithClient({ url, isTrusted }: ProbeServer, caFile: string): 
 class SetUp implements AsyncDisposable {
   readonly member: MemberProcess;
   readonly peerPort: number;
-  readonly files: Readonly<Record<"ca" | "cert" | "key" | "crl" | "log", string>>;
+  readonly files: Readonly<Record<"ca" | "cert" | "key" | "crl", string>>;
   readonly #cluster: Cluster;
   readonly #pki: Pki;
 
@@ -114,26 +101,24 @@ class SetUp implements AsyncDisposable {
       cert: file("member.pem"),
       key: file("member.key"),
       crl: file("revoked.crl"),
-      log: file("member.log"),
     };
     this.#cluster = cluster;
     this.#pki = pki;
   }
 
-  /** PEM styles that Go cannot parse are used only for the current version of Keelson. */
-  static async create({ product, checkout }: Verifier, pki: Pki): Promise<SetUp> {
+  /** PEM styles that Go cannot parse are used only for Keelson. */
+  static async create(product: Product, pki: Pki): Promise<SetUp> {
     const [peerPort = 0] = await freePorts(1);
     const setUp = new SetUp(await Cluster.create({ product }), peerPort, pki);
-    setUp.member.checkout = checkout;
     const { trusted, member, revocations, style } = pki;
-    const isToday = product === "keelson" && checkout === undefined;
-    const { join } = isToday || (product === "etcd" && style.isReadByGo) ? style : PLAIN;
+    const isKeelson = product === "keelson";
+    const { join } = isKeelson || style.isReadByGo ? style : PLAIN;
     writeFileSync(setUp.files.ca, join(trusted.map(({ cert }) => cert)));
     writeFileSync(setUp.files.cert, join([member.cert]));
     writeFileSync(setUp.files.key, join([member.key]));
     const list = revocations && revocationList(revocations.issuer, revocations.serials);
     if (list !== undefined)
-      writeFileSync(setUp.files.crl, isToday && style !== PLAIN ? join([pem("X509 CRL", list)]) : list);
+      writeFileSync(setUp.files.crl, isKeelson && style !== PLAIN ? join([pem("X509 CRL", list)]) : list);
     return setUp;
   }
 
@@ -150,18 +135,9 @@ class SetUp implements AsyncDisposable {
       ...(revocations === undefined ? [] : ["--client-crl-file", files.crl, "--peer-crl-file", files.crl]),
       ...(allowed === undefined ? [] : [`--peer-cert-allowed-${allowed.kind}`, allowed.name]),
       ...(allowed?.kind === "hostname" ? ["--client-cert-allowed-hostname", allowed.name] : []),
-      ...(this.#cluster.product === "etcd" ? [] : ["--log-outputs", files.log]),
       ...flags,
     );
     member.start();
-  }
-
-  /** Stops the member, and returns what it has logged. Keelson flushes its log when it shuts down. */
-  async finish(): Promise<string> {
-    const isEtcd = this.#cluster.product === "etcd";
-    this.member.signal(isEtcd ? "SIGKILL" : "SIGTERM");
-    await this.member.ended();
-    return existsSync(this.files.log) ? readFileSync(this.files.log, "utf8") : "";
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

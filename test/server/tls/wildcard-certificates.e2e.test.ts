@@ -37,6 +37,5 @@ for (const [wildcard, host, hostsFile] of [
       writeFileSync(path.join(cwd, file), text);
     const { stdout, stderr } = runInNamespaces(SCRIPT, { args: [KEELSON, host], cwd });
     assert.equal(stdout, "OK\n", stderr);
-    assert.doesNotMatch(stderr, /etcd would refuse/);
   });
 }
