@@ -1,4 +1,4 @@
-// Tracks whether the cluster is likely to support a feature that etcd and earlier Keelson releases lack.
+// Tracks whether the cluster is likely to support a feature that etcd lacks.
 import { performance } from "../real-time.ts";
 
 /**
