@@ -1,7 +1,7 @@
 // Causes the symptoms that troubleshooting.md describes, and runs the code blocks of that page and of upgrading.md.
 import assert from "node:assert/strict";
 import { describe } from "node:test";
-import { checkOut, skipWithout as skipWithoutRelease } from "../releases/releases.ts";
+import { checkOut, LAST_RELEASE, skipWithout as skipWithoutRelease } from "../releases/releases.ts";
 import { skipWithoutNamespaces } from "../support/cluster/machines.ts";
 import { eventually } from "../support/eventually.ts";
 import { skipWithout } from "../support/system-programs.ts";
@@ -13,7 +13,6 @@ const { procedure, testEverySectionIsCovered } = proceduresOf(["troubleshooting"
 
 const ID_OF_C = 0x49cc23ede3f683b9n;
 const EXAMPLE_LOCK_KEY = "deploy/694d8f2ba0d5ce10";
-const FIRST_RELEASE = "d036a0c";
 const WITH_CURL = { skip: skipWithout("curl") };
 
 describe("troubleshooting and upgrading", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => {
@@ -126,7 +125,7 @@ describe("troubleshooting and upgrading", { skip: skipWithoutNamespaces(), concu
   procedure(
     ["upgrading", "Perform a rolling upgrade"],
     async (section, site) => {
-      const release = checkOut(FIRST_RELEASE);
+      const release = checkOut(LAST_RELEASE);
       const hosts = await site.configured();
       await startAll(hosts, `'${release}/bin/keelson' serve --config-file /etc/keelson/member.yaml`);
       await putData(hosts[0]);
@@ -139,11 +138,9 @@ describe("troubleshooting and upgrading", { skip: skipWithoutNamespaces(), concu
         await startAll([host]);
         await host.paste(checkHealth);
       }
-      const upgraded = section.next();
-      for (const host of hosts) await host.logs(upgraded);
       await assertCluster(hosts);
     },
-    { skip: skipWithoutRelease(FIRST_RELEASE) },
+    { skip: skipWithoutRelease(LAST_RELEASE) },
   );
 
   testEverySectionIsCovered();

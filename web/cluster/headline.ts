@@ -43,7 +43,7 @@ export function accessSummary(
   return page.rights.isRoot ? "can write" : "can write some keys";
 }
 
-/** Finds the leader. A member of an older version reports no role, so its followers' reports are used instead. */
+/** Finds the leader. If it has sent no report, its followers' reports are used instead. */
 export function findLeader(members: readonly MemberState[]): MemberState | undefined {
   const up = members.filter(({ isUp }) => isUp);
   const isFollowed = (id: string): boolean => up.some(({ figures }) => figures?.standing.leader === id);

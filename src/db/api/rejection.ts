@@ -20,7 +20,7 @@ const LEARNER_TEXT = "etcdserver: rpc not supported for learner";
 /** The JSON gateway closes the connection instead of sending this error. */
 export class DisconnectError extends RpcError {}
 
-/** NOT_CAPABLE with its reason in a gRPC trailer, which older releases of Keelson's client ignore. */
+/** NOT_CAPABLE with its reason in a gRPC trailer. */
 export class NotCapableError extends RpcError {
   readonly reason: string;
 

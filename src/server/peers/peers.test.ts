@@ -56,7 +56,7 @@ test("a member receives announcements while it is still searching for its cluste
 test("a member accepts a peer from its own epoch, and rejects a peer from an earlier epoch", async (t) => {
   const { peers, url } = await listen(t, "new");
   const members = () => [1n, 2n].map((id) => ({ id, peerUrls: [] }));
-  const replica = { members, clusterVersion: 1, wasRemoved: () => false };
+  const replica = { members, wasRemoved: () => false };
   peers.connect({ replica, connected: ignore, died: ignore } as unknown as PeerListener);
   const firstLineOf = async (identity: MemberIdentity): Promise<string> => {
     const { transport, log } = await start(t, "2", { clusterId: peerClusterId(identity), secret: ACCESS.secret });

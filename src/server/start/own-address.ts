@@ -69,9 +69,8 @@ async function callOwnUrls(
   const deadlineMs = runtime.clock.now() + TIMEOUT_MS;
   const answers = await queryProcesses(urls, quiet);
   const others = answers.filter((answer) => answer.processId !== processId);
-  // queryProcesses requests /process, which an original doesn't serve if it runs an earlier release, or without `auto`.
-  // So fall back to /members (createPeerQuery). This process doesn't serve that yet, so any response comes from another
-  // one.
+  // queryProcesses requests /process, which an original doesn't serve without `auto`. So fall back to /members
+  // (createPeerQuery). This process doesn't serve that yet, so any response comes from another one.
   const needsFallback = answers.length < urls.length && runtime.clock.now() < deadlineMs;
   const members = needsFallback ? await createPeerQuery(quiet)(urls) : [];
   const hasDuplicate =

@@ -19,11 +19,11 @@ const append = (type: "send" | "deliver", at: number, peer: string, key: string)
 function events(
   ofA: MemberRecording,
   ofB: MemberRecording | undefined,
-  { isOlder = false } = {},
+  { isUnrecorded = false } = {},
 ): readonly Record<string, unknown>[] {
   const members = [
     { id: "a", name: "m1", recording: ofA, offset: 0 },
-    { id: "b", name: "m2", recording: ofB, offset: 50_000, isOlder },
+    { id: "b", name: "m2", recording: ofB, offset: 50_000, isUnrecorded },
   ];
   const log = { entryAt: () => undefined, keysUpTo: 0 };
   const text = runAllSteps(traceOf(members, { now: 100_000, date: 0, version: "1", log }));
@@ -69,6 +69,6 @@ test("the cluster trace infers a down member's state from its peers, and shows m
     ["send", 20_000],
     ["drop", 20_000.01],
   ]);
-  const ofOlder = events({ now: 100_000, begin: 0, notes }, undefined, { isOlder: true });
-  assert.ok(!ofOlder.some(({ type }) => type === "kill" || type === "drop"), "an older version records nothing");
+  const ofUnrecorded = events({ now: 100_000, begin: 0, notes }, undefined, { isUnrecorded: true });
+  assert.ok(!ofUnrecorded.some(({ type }) => type === "kill" || type === "drop"), "the member is up");
 });

@@ -25,8 +25,8 @@ export interface RecordedMember {
   readonly name: string;
   /** Undefined if the member did not respond. */
   readonly recording: MemberRecording | undefined;
-  /** Whether the member is up, but runs an older release that has no recorder. */
-  readonly isOlder?: boolean;
+  /** Whether the member is up, but this member cannot fetch its recording. */
+  readonly isUnrecorded?: boolean;
   /** The offset in ms that converts the member's clock to the local clock. */
   readonly offset: number;
 }
@@ -99,7 +99,7 @@ interface TimedNote {
 
 type TimedMessage = TimedNote & { readonly note: MessageNote };
 
-interface MemberTimeline extends Pick<RecordedMember, "id" | "name" | "isOlder"> {
+interface MemberTimeline extends Pick<RecordedMember, "id" | "name" | "isUnrecorded"> {
   /** In order of time. */
   readonly notes: readonly TimedNote[];
   /** When the member last started, and so began recording. Infinite if there is no recording. */
@@ -151,7 +151,7 @@ function* addStates(
 }
 
 function eventsInferredFromPeers(member: MemberTimeline, members: Members): readonly Event[] {
-  const { name, id, recordingStart, isOlder } = member;
+  const { name, id, recordingStart, isUnrecorded } = member;
   const events: Event[] = [];
   const seen = members
     .flatMap(
@@ -172,7 +172,7 @@ function eventsInferredFromPeers(member: MemberTimeline, members: Members): read
       why: `as observed by ${seen.name}`,
     });
   }
-  if (isOlder !== true) {
+  if (isUnrecorded !== true) {
     const detail = heardAt === undefined ? "not running" : "it stopped responding";
     events.push({ type: "kill", at: heardAt ?? 0, replica: name, detail });
   }
@@ -238,7 +238,7 @@ function* addMessages(events: Event[], members: Members): Steps<void> {
   /** Each member's downtime: from the last message that a peer received from it until its restart. */
   const downtimes = new Map(
     members.flatMap((member) =>
-      member.isOlder === true || member.recordingStart <= 0
+      member.isUnrecorded === true || member.recordingStart <= 0
         ? []
         : [[member.id, { from: lastHeard(member, members) ?? 0, to: member.recordingStart }] as const],
     ),

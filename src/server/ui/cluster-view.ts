@@ -146,8 +146,8 @@ export class ClusterView {
         // Assumes that the response took half of the round trip.
         const offset = recording === undefined ? 0 : (askedAt + monotonicMs()) / 2 - recording.now;
         const { isUp, figures } = this.#statusOf(id, 0);
-        const isOlder = recording === undefined && figures === undefined && isUp;
-        return { id: idText(id), name, recording, isOlder, offset: id === member.memberId ? 0 : offset };
+        const isUnrecorded = recording === undefined && figures === undefined && isUp;
+        return { id: idText(id), name, recording, isUnrecorded, offset: id === member.memberId ? 0 : offset };
       }),
     );
     const inOrder = recorded.toSorted(byName);
@@ -169,7 +169,7 @@ export class ClusterView {
     const { figures, answeredAt, polling, hasFailed = false } = this.#cacheEntry(id);
     const now = monotonicMs();
     const isUnresponsive = polling !== undefined && now - polling.since > DOWN_AFTER_MS;
-    // A member of an older release doesn't serve reports.
+    // A member that cannot be polled may still be connected, through the connections that it has opened.
     if (figures === undefined) return { isUp: this.#parts.activity.isConnected(idText(id)) };
     const report = { ...figures, seconds: lastSamples(figures.seconds, seconds) };
     return { isUp: !hasFailed && !isUnresponsive, figures: report, ageMs: answeredAt && now - answeredAt };

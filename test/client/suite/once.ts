@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Client, type Comparison, op } from "../../../src/client/index.ts";
 import { eventually } from "../../support/eventually.ts";
+import { imitateEtcd } from "../imitate-etcd.ts";
 import { type Backend, Testbed, type Transport } from "./testbed.ts";
 
 const MODES = ["skip", "rerun"] as const;
@@ -114,10 +115,10 @@ export function onceTests(transport: Transport): void {
     });
   }
 
-  test("below cluster version 5, once replaces a lease that expires between its grant and the claim", async (t) => {
+  test("on etcd, once replaces a lease that expires between its grant and the claim", async (t) => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
-    t.mock.getter(testbed.cluster.at(0).member, "clusterVersion", () => 4);
+    imitateEtcd(t, testbed.cluster.at(0).member);
     const lostGrant = t.mock.method(client.connection, "unary", async () => ({ TTL: 60n }), { times: 1 });
     assert.deepEqual(await client.once("k", job, { keepSeconds: 59.5 }), RAN);
     assert.equal(lostGrant.mock.callCount(), 1);

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { IN_FLIGHT_MAX } from "../../../src/client/connection/call-limiter.ts";
 import { type Client, IndeterminateError, KV, RpcError } from "../../../src/client/index.ts";
 import * as clock from "../../../src/client/real-time.ts";
+import { SERVERS } from "../imitate-etcd.ts";
 import { assertTime, type Program, type Stage, testOnStage } from "./stage.ts";
 
 const LIMIT = 4;
@@ -128,11 +129,11 @@ testOnStage("a signal, an explicit timeout and close each end a queued call with
   assert.equal(await stage.other.getKey("k"), undefined);
 });
 
-for (const clusterVersion of [4, 6]) {
-  testOnStage(`time in the queue does not shorten a new TTL (cluster version ${clusterVersion})`, async (stage) => {
+for (const server of SERVERS) {
+  testOnStage(`time in the queue does not shorten a new TTL (on ${server})`, async (stage) => {
     const { client } = await limitedProgram(stage);
     slowDown(stage);
-    stage.downgrade(clusterVersion);
+    if (server === "etcd") stage.imitateEtcd();
     let isLoading = true;
     const load = Array.from({ length: BURST / 2 }, async () => {
       while (isLoading) await client.put("load", "v");
@@ -187,7 +188,7 @@ testOnStage("a separate lease grant that is cancelled in the queue needs no revo
   const program = await limitedProgram(stage);
   const { client } = program;
   slowDown(stage);
-  stage.downgrade(4);
+  stage.imitateEtcd();
   await client.put("k", "v", { ttlSeconds: 60 }); // the client learns that it must grant leases separately
   const errors = burst(client);
   await assert.rejects(client.put("k", "v", { ttlSeconds: 60, signal: AbortSignal.timeout(500) }), RpcError);

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { describe } from "node:test";
 import { type LockOptions, RpcError, type Turn } from "../../../src/client/index.ts";
+import { SERVERS } from "../imitate-etcd.ts";
 import { holds } from "../suite/once.ts";
 import { abortOf, assertTime, EXPIRY_SLACK_MS, gapsOf, testOnStage } from "./stage.ts";
 
@@ -15,9 +16,9 @@ const never = (): never => assert.fail("it must not run");
 
 for (const ifInterrupted of ["skip", "rerun"] as const) {
   describe(`once, ${ifInterrupted}`, () => {
-    for (const version of [6, 5, 4]) {
-      testOnStage(`once keeps its key for keepSeconds, in cluster version ${version}`, async (stage) => {
-        stage.downgrade(version);
+    for (const server of SERVERS) {
+      testOnStage(`once keeps its key for keepSeconds, on ${server}`, async (stage) => {
+        if (server === "etcd") stage.imitateEtcd();
         const { client } = stage.program();
         for (const signal of [undefined, new AbortController().signal]) {
           const options = { ifInterrupted, keepSeconds: 4.5, signal };
@@ -119,27 +120,24 @@ describe("once, skip", () => {
     });
   }
 
-  for (const version of [6, 5]) {
-    testOnStage(
-      `a once claim that arrives 59 s after its cancellation is rejected, in cluster version ${version}`,
-      async (stage) => {
-        stage.downgrade(version);
-        const program = stage.program();
-        const cancel = new AbortController();
-        const late = Promise.withResolvers<() => Promise<unknown>>();
-        const delayClaim = (): void =>
-          stage.onNextWrite((apply) => {
-            late.resolve(apply);
-            cancel.abort(new Error("enough"));
-            return new Promise(() => {});
-          });
-        program.afterNext(version === 6 ? "Range" : "LeaseGrant", delayClaim);
-        await assert.rejects(program.client.once("k", never, { signal: cancel.signal }), /enough/);
-        await stage.sleep(59_000);
-        await (await late.promise)();
-        assert.deepEqual(await stage.other.once("k", job), RAN);
-      },
-    );
+  for (const server of SERVERS) {
+    testOnStage(`a once claim that arrives 59 s after its cancellation is rejected, on ${server}`, async (stage) => {
+      if (server === "etcd") stage.imitateEtcd();
+      const program = stage.program();
+      const cancel = new AbortController();
+      const late = Promise.withResolvers<() => Promise<unknown>>();
+      const delayClaim = (): void =>
+        stage.onNextWrite((apply) => {
+          late.resolve(apply);
+          cancel.abort(new Error("enough"));
+          return new Promise(() => {});
+        });
+      program.afterNext(server === "Keelson" ? "Range" : "LeaseGrant", delayClaim);
+      await assert.rejects(program.client.once("k", never, { signal: cancel.signal }), /enough/);
+      await stage.sleep(59_000);
+      await (await late.promise)();
+      assert.deepEqual(await stage.other.once("k", job), RAN);
+    });
   }
 
   testOnStage(

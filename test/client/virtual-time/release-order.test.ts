@@ -231,7 +231,7 @@ for (const [backlog, start] of Object.entries(BACKLOGS)) {
 }
 
 testOnStage("a release does not deadlock with increments that fall back to updates", async (stage) => {
-  stage.downgrade(5);
+  stage.imitateEtcd();
   const lock = await stage.other.lock("name");
   assertTime(await stage.timeOf(Promise.all([increments(stage.other, 3), lock.release()])), 0, 500);
 });

@@ -209,7 +209,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     patches: [
       {
         file: "src/db/adapters/peers/hello.ts",
-        find: "const refusal = own.refuses(hello.from, version);",
+        find: "const refusal = own.refuses(hello.from);",
         replace: "const refusal = undefined;",
       },
     ],
@@ -221,7 +221,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     patches: [
       {
         file: "src/db/adapters/peers/proofs.ts",
-        find: 'this.#secret.isProvenByMember(proofs, { role: "called", parts });',
+        find: 'this.#secret.accepts(proofs, { role: "called", parts });',
         replace: "proofs.length > 0;",
       },
     ],

@@ -90,20 +90,6 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
     ceiling: 10_000,
   },
   {
-    name: "removal-waits-for-version",
-    number: 509,
-    does: "a member removal waits for a cluster version upgrade, which the lost member blocks",
-    patches: [
-      {
-        file: ADMISSION,
-        find: "if (isConnected(id))",
-        replace: "if (isConnected(id) || replica.clusterVersion < JOIN_VERSION)",
-      },
-    ],
-    kind: "L",
-    ceiling: 500,
-  },
-  {
     name: "seed-begins-alone",
     number: 510,
     does: "a late initial member adopts the cluster's ID, but bootstraps as its only member",
@@ -131,14 +117,6 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
     ],
     kind: "D",
     ceiling: 100,
-  },
-  {
-    name: "announcements-need-the-store",
-    number: 512,
-    does: "a member whose store is still empty doesn't announce itself",
-    patches: [{ file: ANNOUNCER, find: " && replica.members().some(({ id }) => id === memberId))", replace: ")" }],
-    kind: "S",
-    ceiling: 1000,
   },
   {
     name: "unlisted-seed-not-notified",

@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
-import { eventually } from "../../support/eventually.ts";
+import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { runKeelson } from "../../support/run-program.ts";
 import { postToGateway } from "../../support/wire/gateway.ts";
 
@@ -19,11 +19,7 @@ async function withRoot(t: TestContext, { size, flags = [] }: { size: number; fl
   const client = new Client({ endpoints, credentials: { user: "root", password: "1" } });
   t.after(() => client.close());
   t.after(() => cluster.stop());
-  const addRoot = () => postToGateway(cluster.member(0), "auth/user/add", { name: "root", password: "1" });
-  await eventually(
-    "all members have reported their versions",
-    async () => !(await addRoot()).includes("not all members are known"),
-  );
+  await postToGateway(cluster.member(0), "auth/user/add", { name: "root", password: "1" });
   await client.auth.grantRole("root", "root");
   await client.auth.enable();
   const { token } = JSON.parse(
@@ -61,6 +57,36 @@ test("with --auth-token-ttl, an idle token expires for the API and the web UI, a
   assert.match(await page.text(), INVALID);
   assert.match(await postToGateway(cluster.member(0), "kv/range", { key: "aw==" }, { authorization: token }), INVALID);
   await client.put("k", "after");
+});
+
+test("two of three members expire tokens and rotate their key, in a new cluster and in a restored one", async () => {
+  const flags = ["--bcrypt-cost=4", "--auth-token-ttl=2"];
+  const credentials = { user: "root", password: "1" };
+  const assertAllFeatures = async (member: MemberProcess): Promise<void> => {
+    const { token } = JSON.parse(await postToGateway(member, "auth/authenticate", { name: "root", password: "1" }));
+    const readWithToken = () => postToGateway(member, "kv/range", { key: "aw==" }, { authorization: token });
+    assert.doesNotMatch(await readWithToken(), INVALID);
+    await delay(2100);
+    assert.match(await readWithToken(), INVALID);
+    await using client = new Client({ endpoints: member.clientUrl, credentials });
+    await client.auth.rotateTokenKey();
+  };
+  await using original = await Cluster.create({ product: "keelson", size: 3, flags });
+  await original.startMembers(original.members.slice(0, 2));
+  await using client = new Client({ endpoints: original.member(0).clientUrl, credentials });
+  await postToGateway(original.member(0), "auth/user/add", { name: "root", password: "1" });
+  await client.auth.grantRole("root", "root");
+  await client.auth.enable();
+  await assertAllFeatures(original.member(0));
+
+  const backup = path.join(original.directory, "backup.db");
+  await runKeelson(["snapshot", "save", backup, "--endpoints", original.member(0).clientUrl, "--user", "root:1"]);
+  await using restored = await Cluster.create({ product: "keelson", size: 3, flags });
+  const quorum = restored.members.slice(0, 2);
+  for (const member of quorum)
+    assert.equal((await runKeelson(["snapshot", "restore", backup, ...member.flags])).status, 0);
+  await restored.startMembers(quorum);
+  await assertAllFeatures(restored.member(0));
 });
 
 test("a member doesn't start with a key that can't sign its JWTs", async () => {

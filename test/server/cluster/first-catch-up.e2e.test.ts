@@ -72,11 +72,7 @@ test("an initial member that starts late serves no stale reads while it replays 
 });
 
 test("a learner rejects calls until its first catch-up, even after a restart, and then needs no quorum", async () => {
-  const addRoot = () => post(cluster.member(0), "auth/user/add", { name: "root", password: "1" });
-  await eventually(
-    "the late member has reported its version",
-    async () => !(await addRoot()).includes("not all members are known"),
-  );
+  await post(cluster.member(0), "auth/user/add", { name: "root", password: "1" });
   await client.auth.grantRole("root", "root");
   await client.auth.enable();
   const token = JSON.parse(await post(cluster.member(0), "auth/authenticate", { name: "root", password: "1" })).token;
