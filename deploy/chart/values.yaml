@@ -188,7 +188,7 @@ jobResources:
 # Set 0 for a single member: it has no peer to find.
 dnsCacheSeconds: 30
 
-# Listen on [::] instead of 0.0.0.0. Images before 0.3.0 need this if a pod's first address is IPv6.
+# Listen on [::] instead of 0.0.0.0.
 ipv6: false
 
 # These are part of the members' addresses, so don't change them after installation.

@@ -1,4 +1,4 @@
-// Tests an in-place upgrade from the 0.2.0 chart and image, followed by typical operator actions.
+// Tests an upgrade from the 0.2.0 chart and image, followed by typical operator actions.
 import assert from "node:assert/strict";
 import path from "node:path";
 import { parseAllDocuments } from "yaml";
@@ -20,14 +20,24 @@ export const upgrades: Scenario = async (namespace, step) => {
     namespace.kubectl("get", object, `--output=jsonpath={${field}}`);
   await using witness = new Witness(release);
   let ids: readonly bigint[] = [];
+  let secret = "";
 
-  await step("0.2.0 upgrades in place, and keeps the Secret that peers.existingSecret names", async () => {
+  await step("a rollout from 0.2.0 stalls at the first pod, which says what to do, and the others serve", async () => {
     await new Release(namespace, releasedChart).apply("install", NO_BACKUPS);
     await release.ready(3);
     ids = await witness.verify();
-    const [replaced, secret] = [release.pods, await get(`secret/${NAME}-peers`, ".data")];
+    secret = await get(`secret/${NAME}-peers`, ".data");
     await release.apply("upgrade", { peers: { existingSecret: `${NAME}-peers` } });
-    await release.ready(3, { replaced });
+    await eventually("the first pod says why", () => namespace.logOf(`${NAME}-2`).includes("run 0.7.1 on all members"));
+    assert.deepEqual(release.pods.map(isReady), [true, true, false]);
+    assert.deepEqual(await witness.verify(), ids);
+  });
+
+  await step("0.2.0 upgrades with all pods stopped, and keeps the Secret that peers.existingSecret names", async () => {
+    await release.apply("upgrade", { replicas: 0 });
+    await release.ready(0);
+    await release.apply("upgrade", { replicas: 3 });
+    await release.ready(3);
     assert.deepEqual(await witness.verify(), ids);
     await release.apply("upgrade", {}, "--no-hooks");
     assert.equal(await get(`secret/${NAME}-peers`, ".data"), secret);
