@@ -1,7 +1,8 @@
 // Users, roles and permissions.
 import { Auth, type Permission_Type, Tokens } from "../protocol/etcd/proto/index.ts";
 import { CANCELLABLE, checkLeniently, checkValue, is, isObject, signalOf } from "./arguments.ts";
-import type { CallOptions, Cancellable, Connection } from "./connection/connection.ts";
+import type { ClusterConnection } from "./connection/cluster-connection.ts";
+import type { CallOptions, Cancellable } from "./connection/connection.ts";
 import { type Bytes, KEY_SELECTION, type KeySelection, keyRange } from "./kv/key-value.ts";
 
 export type PermissionType = "read" | "write" | "readwrite";
@@ -26,10 +27,10 @@ const RANGE_OPTIONS = { ...KEY_SELECTION, ...CANCELLABLE };
  * `status`, `user` and `role` require the root role. Other users can look up only themselves and their own roles.
  */
 export class AuthCalls {
-  readonly #connection: Connection;
+  readonly #connection: ClusterConnection;
 
   /** @internal */
-  constructor(connection: Connection) {
+  constructor(connection: ClusterConnection) {
     this.#connection = connection;
   }
 

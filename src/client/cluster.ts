@@ -2,7 +2,8 @@
 
 import { Cluster, type Member } from "../protocol/etcd/proto/index.ts";
 import { checkLeniently, checkValue, type Identified, idOf, is, isOn, itemsOf, signalOf } from "./arguments.ts";
-import type { Cancellable, Connection } from "./connection/connection.ts";
+import type { ClusterConnection } from "./connection/cluster-connection.ts";
+import type { Cancellable } from "./connection/connection.ts";
 import { withJsonIds } from "./json-ids.ts";
 
 /** A member of the cluster. If it was added but has never started, it has an empty name and no client URLs. */
@@ -16,10 +17,10 @@ export interface ClusterMember {
 
 /** Lists and changes the members of the cluster. Available as `client.cluster`. */
 export class ClusterCalls {
-  readonly #connection: Connection;
+  readonly #connection: ClusterConnection;
 
   /** @internal */
-  constructor(connection: Connection) {
+  constructor(connection: ClusterConnection) {
     this.#connection = connection;
   }
 

@@ -46,7 +46,7 @@ export function endpointOf(text: string, { hasTls = false }: { readonly hasTls?:
   return { text, isSecure, host: hostWithoutBrackets, port, authority: `${host}:${port}` };
 }
 
-/** @internal Returns the "host:port" part of an endpoint. Throws EndpointError if the endpoint is invalid. */
+/** Returns the "host:port" part of an endpoint. Throws EndpointError if the endpoint is invalid. */
 export function addressOf(text: string): string {
   return endpointOf(text).authority;
 }

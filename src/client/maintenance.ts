@@ -2,7 +2,8 @@
 
 import { Maintenance, type SnapshotResponse } from "../protocol/etcd/proto/index.ts";
 import { checkValue, type Identified, idOf, is, signalOf } from "./arguments.ts";
-import type { Cancellable, Connection } from "./connection/connection.ts";
+import type { ClusterConnection } from "./connection/cluster-connection.ts";
+import type { Cancellable } from "./connection/connection.ts";
 import { responsesOf } from "./connection/server-stream.ts";
 import { withJsonIds } from "./json-ids.ts";
 import { type Header, toHeader } from "./kv/key-value.ts";
@@ -30,10 +31,10 @@ export interface EndpointStatus {
  * specific member, create a client with only that endpoint.
  */
 export class MaintenanceCalls {
-  readonly #connection: Connection;
+  readonly #connection: ClusterConnection;
 
   /** @internal */
-  constructor(connection: Connection) {
+  constructor(connection: ClusterConnection) {
     this.#connection = connection;
   }
 

@@ -1,4 +1,5 @@
 // `export` and `import` against Keelson and etcd, whose request limits are set below the defaults.
+
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -7,6 +8,7 @@ import { after, before, describe, test } from "node:test";
 import { Importer } from "../../src/cli/db/transfer/importer.ts";
 import { parseKeyFile } from "../../src/cli/db/transfer/key-file.ts";
 import { Client } from "../../src/client/index.ts";
+import { connectionOf } from "../../src/client/internal/index.ts";
 import { Cable } from "../support/cable.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { PRODUCTS } from "../support/cluster/member-process.ts";
@@ -82,7 +84,7 @@ for (const product of PRODUCTS) {
     });
 
     test("import skips a key that gets a lease between the comparison and the write", async () => {
-      const importer = new Importer(client.connection, parseKeyFile(records("b/", 9)), new AbortController().signal);
+      const importer = new Importer(connectionOf(client), parseKeyFile(records("b/", 9)), new AbortController().signal);
       await importer.plan();
       await client.put("b/1003", "held", { ttlSeconds: 600 });
       await importer.write();
@@ -100,7 +102,7 @@ for (const product of PRODUCTS) {
     test("without overwriting, keys that are written before or during the import keep their values", async () => {
       await client.put("n/1000", "before");
       const { signal } = new AbortController();
-      const importer = new Importer(client.connection, parseKeyFile(records("n/", 4)), signal, { overwrite: false });
+      const importer = new Importer(connectionOf(client), parseKeyFile(records("n/", 4)), signal, { overwrite: false });
       await importer.plan();
       await client.put("n/1002", "during");
       await importer.write();

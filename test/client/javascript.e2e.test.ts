@@ -1,10 +1,12 @@
 // Tests calls from untyped JavaScript. Each call must work as intended, fail with a clear one-line error, or cause a
 // warning.
+
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { after, afterEach, describe, mock, test } from "node:test";
 import { inspect } from "node:util";
 import { Client, compare, IndeterminateError, KV, op, RpcError } from "../../src/client/index.ts";
+import { connectionOf } from "../../src/client/internal/index.ts";
 import { eventually } from "../support/eventually.ts";
 import { serveMember } from "../support/memory-host.ts";
 import { PUBLIC_METHODS } from "./public-methods.ts";
@@ -82,7 +84,7 @@ describe("a key with a time to live", () => {
   });
 
   test("a put with ttlSeconds is not indeterminate if only the separate lease grant on an older cluster is", async (t) => {
-    t.mock.getter(client.connection.keyLeases, "isLikely", () => false);
+    t.mock.getter(connectionOf(client).keyLeases, "isLikely", () => false);
     const cancel = new AbortController();
     t.mock.method(served.member, "execute", () => new Promise(() => cancel.abort()), { times: 1 });
     const put = client.put("unwritten", "v", { ttlSeconds: 100, signal: cancel.signal });

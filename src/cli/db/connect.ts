@@ -1,5 +1,6 @@
 // Creates a connection from a command's flags.
-import { Connection, type ConnectionOptions, type Credentials, TlsOptionsError } from "../../client/index.ts";
+import { type ConnectionOptions, type Credentials, TlsOptionsError } from "../../client/index.ts";
+import { ClusterConnection } from "../../client/internal/index.ts";
 import { connectToMember, EMBEDDED_ENDPOINT } from "../../embedded/run/index.ts";
 import { flagError, type TlsFlags, tlsFor } from "./tls-flags.ts";
 
@@ -13,9 +14,9 @@ export interface ConnectionFlags extends TlsFlags {
 }
 
 /** Throws ConfigError if the flags name certificates that cannot be used. */
-export function connectTo(endpoints: readonly string[], flags: ConnectionFlags): Connection {
+export function connectTo(endpoints: readonly string[], flags: ConnectionFlags): ClusterConnection {
   try {
-    return new Connection(connectionOptions(endpoints, flags));
+    return new ClusterConnection(connectionOptions(endpoints, flags));
   } catch (error) {
     throw error instanceof TlsOptionsError ? flagError(error) : error;
   }

@@ -1,8 +1,8 @@
 // Requests that go to each endpoint separately.
 
 import { messageOf, printable } from "../../base/index.ts";
-import { type Connection, RpcError } from "../../client/index.ts";
-import { isOutage, UnreachableError } from "../../client/internal/index.ts";
+import { RpcError } from "../../client/index.ts";
+import { type ClusterConnection, isOutage, UnreachableError } from "../../client/internal/index.ts";
 import { writeStderr } from "../../platform/terminal/index.ts";
 import { Cluster, KV } from "../../protocol/etcd/proto/index.ts";
 import { connectTo } from "./connect.ts";
@@ -55,7 +55,7 @@ export async function endpointsToDiagnose(
 export async function callEachEndpoint<T>(
   endpoints: readonly string[],
   flags: DatabaseFlags,
-  call: (connection: Connection, endpoint: string) => Promise<T>,
+  call: (connection: ClusterConnection, endpoint: string) => Promise<T>,
 ): Promise<readonly EndpointAnswer<T>[]> {
   return Promise.all(
     endpoints.map(async (endpoint) => {

@@ -164,13 +164,13 @@ export const KEY_SELECTION: OptionRules<KeySelection> = {
   rangeEnd: is.bytes,
 };
 
-/** @internal A key range as the etcd API encodes it. An empty `rangeEnd` selects only `key`. */
+/** A key range as the etcd API encodes it. An empty `rangeEnd` selects only `key`. */
 export interface KeyRange {
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;
 }
 
-/** @internal Converts a key and a selection to a range. Throws TypeError if the selection sets more than one option. */
+/** Converts a key and a selection to a range. Throws TypeError if the selection sets more than one option. */
 export function keyRange(key: Bytes, selection: KeySelection): KeyRange {
   const prefix = isOn(selection.prefix);
   const fromKey = isOn(selection.fromKey);

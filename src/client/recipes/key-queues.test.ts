@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import * as timers from "node:timers";
 import { RpcError } from "../../protocol/etcd/index.ts";
-import { Connection } from "../connection/connection.ts";
+import { ClusterConnection } from "../connection/cluster-connection.ts";
 import { IndeterminateError } from "../errors.ts";
 import { useClock } from "../real-time.ts";
 import { KeyQueues, type QueueTurn } from "./key-queues.ts";
@@ -13,7 +13,7 @@ const TIMEOUT_MS = 2000;
 function stage() {
   const time = { nowMs: 0 };
   const clock = useClock({ ...timers, performance: { now: () => time.nowMs }, RealDate: Date });
-  const queues = new KeyQueues(new Connection({ endpoints: ["127.0.0.1:1"], requestTimeoutMs: TIMEOUT_MS }));
+  const queues = new KeyQueues(new ClusterConnection({ endpoints: ["127.0.0.1:1"], requestTimeoutMs: TIMEOUT_MS }));
   const join = <T>(action: (turn: QueueTurn) => Promise<T>, signal?: AbortSignal) => queues.run("k", signal, action);
   const pass = async (ms: number): Promise<void> => {
     await timers.promises.setImmediate();

@@ -9,9 +9,11 @@
 // job. A finished job is still recorded, because it would otherwise run again. Withdrawing a claim revokes the leases
 // of its attempts and bars (blocks) their ids, so that the cluster rejects an attempt that arrives late (see
 // db/mvcc/barred-ids.ts).
+
 import { KV, Lease } from "../../protocol/etcd/proto/index.ts";
 import { UnsentError } from "../connection/call-limiter.ts";
 import { isWorthRetrying } from "../connection/cleanup-retries.ts";
+import { connectionOf } from "../connection/cluster-connection.ts";
 import { commitExpiring, expiringPut, type KeyLease, newKeyLease } from "../expiring-put.ts";
 import type { KeyValue } from "../kv/key-value.ts";
 import { type CommitOptions, type Comparison, compare, type Operation, op, toTxnRequest } from "../kv/txn.ts";
@@ -55,7 +57,7 @@ export class OnceMark {
     const isOwn = compare.value(this.#key, "=", this.#token);
     const removal = op.delete(this.#key);
     // Until `cancelCleanup` is called, `client.close()` withdraws the claim.
-    const cancelCleanup = client.connection.atClose(KV.method.txn, toTxnRequest({ when: [isOwn], do: [removal] }));
+    const cancelCleanup = connectionOf(client).atClose(KV.method.txn, toTxnRequest({ when: [isOwn], do: [removal] }));
     // After a cancellation, give a transaction in flight time to finish. Otherwise the withdrawal could overtake it.
     const grace = new DelayedAbort(signal, CLEANUP_MS);
     let own: KeyValue | undefined;
@@ -114,7 +116,7 @@ export class OnceMark {
       .do(...put, read)
       .otherwise(read);
     try {
-      const { responses } = await commitExpiring(this.#client.connection, txn, { leases, ...call });
+      const { responses } = await commitExpiring(connectionOf(this.#client), txn, { leases, ...call });
       this.#mayExist = true;
       const kv = responses.find((response) => response.type === "get")?.kvs[0];
       return kv?.text === this.#token ? kv : undefined;
@@ -134,13 +136,13 @@ export class OnceMark {
       await client.txn().when(isOwn).do(removal).commit({ skipsQueue: true });
     } catch (error) {
       if (!isWorthRetrying(error)) throw error;
-      client.connection.retryCleanup(this.#token, KV.method.txn, toTxnRequest({ when: [isOwn], do: [removal] }));
+      connectionOf(client).retryCleanup(this.#token, KV.method.txn, toTxnRequest({ when: [isOwn], do: [removal] }));
     }
   }
 
   /** Makes `client.close()` send a last attempt, until the returned function is called. */
   #createAtClose(): () => void {
-    const { connection } = this.#client;
+    const connection = connectionOf(this.#client);
     const { leases, ...parts } = this.#creationParts();
     const create = () => connection.atClose(KV.method.txn, toTxnRequest(parts));
     const cancels = [create()];
@@ -159,7 +161,7 @@ export class OnceMark {
   #creationParts(options?: LeaseKind) {
     const when = [compare.createRevision(this.#key, "=", 0)];
     if (!Number.isFinite(this.#keepSeconds)) return { when, do: [op.put(this.#key, this.#token)], leases: [] };
-    const lease = { ...newKeyLease(this.#client.connection, this.#keepSeconds), ...options };
+    const lease = { ...newKeyLease(connectionOf(this.#client), this.#keepSeconds), ...options };
     return { when, do: [expiringPut(this.#key, this.#token, lease)], leases: [lease] };
   }
 
@@ -169,7 +171,7 @@ export class OnceMark {
    */
   async #cleanUp(signal: AbortSignal | undefined, withdrawal?: Promise<unknown>): Promise<void> {
     const options = { bars: true, retriesInBackground: true, skipsQueue: true };
-    const revocations = [...this.#unusedLeases].map((id) => revokeLease(this.#client.connection, id, options));
+    const revocations = [...this.#unusedLeases].map((id) => revokeLease(connectionOf(this.#client), id, options));
     const done = Promise.allSettled([withdrawal, ...revocations]);
     await within(done, { timeMs: performance.now() + CLEANUP_MS, signals: [signal] });
   }

@@ -4,7 +4,8 @@
 // revision, and skips the parts of the range that cannot contain a lease id (see queue-keys.ts). The pages are in key
 // order, because ordering by create revision would make the member sort the whole range for each page.
 import { RpcError } from "../../protocol/etcd/index.ts";
-import type { Cancellable, Connection } from "../connection/connection.ts";
+import type { ClusterConnection } from "../connection/cluster-connection.ts";
+import type { Cancellable } from "../connection/connection.ts";
 import { range } from "../kv/index.ts";
 import type { Header, KeyValue } from "../kv/key-value.ts";
 import { type GetOptions, toRangeRequest } from "../kv/options.ts";
@@ -17,7 +18,7 @@ const PAGE_GROWTH = 8;
 
 /** Identifies a wait queue, and the connection through which it is read. */
 export interface QueueSource extends Cancellable {
-  readonly connection: Connection;
+  readonly connection: ClusterConnection;
   readonly keys: QueueKeys;
 }
 

@@ -1,6 +1,6 @@
 // Groups the calls of one client that wait for the same lock or election. They share one watch of the wait queue, which
 // closes when the last call leaves.
-import type { Connection } from "../connection/connection.ts";
+import type { ClusterConnection } from "../connection/cluster-connection.ts";
 import { toMapKey } from "../kv/key-value.ts";
 import type { GetResult } from "../kv/results.ts";
 import type { QueueSource } from "./queue-scan.ts";
@@ -13,7 +13,7 @@ import { QueueWatch } from "./queue-watch.ts";
  */
 const CONTENDERS_PER_WAITER_MAX = 8;
 
-const groupsByConnection = new WeakMap<Connection, Map<string, WaiterGroup>>();
+const groupsByConnection = new WeakMap<ClusterConnection, Map<string, WaiterGroup>>();
 
 export class WaiterGroup {
   readonly #onEmpty: () => void;

@@ -7,7 +7,7 @@
 // revision is lower than the revision that the watch has seen. A lagging member also reports a lower revision, so a
 // linearizable read distinguishes the two cases.
 import { KV, type ResponseHeader } from "../../protocol/etcd/proto/index.ts";
-import type { Connection } from "../connection/connection.ts";
+import type { ClusterConnection } from "../connection/cluster-connection.ts";
 import { RestoredError } from "../errors.ts";
 
 /**
@@ -32,7 +32,11 @@ export class WatchedHistory {
    * Checks the first response header after a watch of `key` has resumed. Throws RestoredError if the cluster has been
    * restored since the earlier responses.
    */
-  async requireSame(connection: Connection, key: Uint8Array, { clusterId, revision }: ResponseHeader): Promise<void> {
+  async requireSame(
+    connection: ClusterConnection,
+    key: Uint8Array,
+    { clusterId, revision }: ResponseHeader,
+  ): Promise<void> {
     if (clusterId === NO_CLUSTER) return;
     const seen = this.#seen;
     if (this.#clusterId !== undefined && clusterId !== this.#clusterId) throw new RestoredError({ revision, seen });

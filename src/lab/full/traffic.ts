@@ -1,8 +1,10 @@
 // Intercepts the traffic of a run's clients. It records failed unary calls, and reports outgoing requests so that
 // faults can be injected while those requests are pending.
+
 import type { Duplex } from "node:stream";
 import type { Prng } from "../../base/index.ts";
 import { type Client, type ConnectionOptions, IndeterminateError, RpcError } from "../../client/index.ts";
+import { connectionOf } from "../../client/internal/index.ts";
 import { currentIncarnation, type SeedRun } from "../engine/index.ts";
 import type { FailedCall } from "./evidence.ts";
 
@@ -66,7 +68,7 @@ export class ClientTraffic {
       const link = new ClientLink(socket, { sending, reset: this.#observer.reset });
       opened?.(link);
     });
-    const { connection } = client;
+    const connection = connectionOf(client);
     const request = connection.request.bind(connection);
     const duplex = connection.duplex.bind(connection);
     const canPause = currentIncarnation()?.kind === "app";

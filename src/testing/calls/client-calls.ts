@@ -1,8 +1,8 @@
 // Instruments the client's methods to record calls. It wraps the prototypes, so it also covers subclasses and clients
 // that the application creates. The wrappers never change a result or introduce an error.
 
-import { Client, Connection, KeptLease, Leadership, type Live, Lock, type Watcher } from "../../client/index.ts";
-import { Txn } from "../../client/internal/index.ts";
+import { Client, KeptLease, Leadership, type Live, Lock, type Watcher } from "../../client/index.ts";
+import { ClusterConnection, Txn } from "../../client/internal/index.ts";
 import { currentIncarnation, failOnAssertion, type Incarnation, type Patches } from "../../lab/engine/index.ts";
 import { fileOf, findCallSite, framesBelow, isKeelsonFile } from "../frames.ts";
 import type { Connections } from "../process/connections.ts";
@@ -100,7 +100,7 @@ function observeMethods(patches: Patches, log: CallLog, connections: Connections
       { invoke, textOf: txnResultText },
     ),
   );
-  intercept(patches, [Connection.prototype, "unary"], ({ caller, site, args, invoke }) => {
+  intercept(patches, [ClusterConnection.prototype, "unary"], ({ caller, site, args, invoke }) => {
     const method = String(Object(args[0]).name);
     return log.call(caller, { method, site, text: method }, { invoke, textOf: okText });
   });

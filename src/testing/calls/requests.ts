@@ -3,7 +3,8 @@
 
 import { fromBinary } from "@bufbuild/protobuf";
 import { MessageReader } from "../../base/index.ts";
-import { Connection, KV, Lease, type Operation } from "../../client/index.ts";
+import { KV, Lease, type Operation } from "../../client/index.ts";
+import { ClusterConnection } from "../../client/internal/index.ts";
 import { currentIncarnation, type Patches } from "../../lab/engine/index.ts";
 import type { CallLog } from "./call-log.ts";
 import { operationsText } from "./call-text.ts";
@@ -27,11 +28,11 @@ const { put, range, deleteRange, txn } = KV.method;
 
 export function observeRequests(patches: Patches, log: CallLog): void {
   patches.wrap(
-    Connection.prototype,
+    ClusterConnection.prototype,
     "request",
     (original) =>
       function (...args) {
-        const [path, message] = args as Parameters<Connection["request"]>;
+        const [path, message] = args as Parameters<ClusterConnection["request"]>;
         const caller = currentIncarnation();
         if (caller !== undefined) record(log, summarizeRequest(path, message));
         const pending = original.apply(this, args) as Promise<Uint8Array>;

@@ -1,7 +1,6 @@
 // Rejects calls on clients that were created outside the run. A client selects its cluster in its constructor, so a
 // client created while the test imported a module would connect to real endpoints.
-import { Connection } from "../../client/index.ts";
-import { environment } from "../../client/internal/index.ts";
+import { ClusterConnection, environment } from "../../client/internal/index.ts";
 import { currentIncarnation, type Patches } from "../../lab/engine/index.ts";
 import { framesBelow } from "../frames.ts";
 import { refuseWork } from "./real-work.ts";
@@ -14,12 +13,12 @@ export function refuseForeignClients(patches: Patches): void {
   // Every call and every stream begins in one of these.
   for (const name of ["request", "duplex", "answers"] as const)
     patches.wrap(
-      Connection.prototype,
+      ClusterConnection.prototype,
       name,
       (original) =>
         function guarded(...args) {
           const caller = currentIncarnation();
-          const { simulatedIn } = this as Connection;
+          const { simulatedIn } = this as ClusterConnection;
           if (caller === undefined || caller.isDead || simulatedIn === environment) return original.apply(this, args);
           const action = `used a client that was created ${simulatedIn ? "in an earlier run" : "before the run"}`;
           return refuseWork(caller, { action: `${action},`, remedy: REMEDY }, framesBelow(guarded));

@@ -1,5 +1,6 @@
 // Tests calls during member failures. A write must never be applied twice, or be reported as failed if its outcome is
 // unknown.
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http from "node:http";
@@ -7,6 +8,7 @@ import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { status } from "@grpc/grpc-js";
 import { Client, IndeterminateError, KeptLease, RpcError } from "../../../src/client/index.ts";
+import { connectionOf } from "../../../src/client/internal/index.ts";
 import { Cable } from "../../support/cable.ts";
 import { freePorts } from "../../support/cluster/ports.ts";
 import { type Answer, FakeMember } from "../fake-member.ts";
@@ -188,7 +190,7 @@ test("lease renewal fails over to another endpoint, and the lease is lost if it 
   };
   await using member = await FakeMember.start({ keepAlive });
   await using client = new Client({ endpoints: [deaf.endpoint, member.endpoint] });
-  const lease = new KeptLease(client.connection, { id: 5n, ttlSeconds: 4, askedMs: performance.now() });
+  const lease = new KeptLease(connectionOf(client), { id: 5n, ttlSeconds: 4, askedMs: performance.now() });
   await new Promise<void>((resolve) => lease.lost.addEventListener("abort", () => resolve(), { once: true }));
   assert.equal(lease.lost.reason.code, "not-found");
   assert.ok(member.calls.keepAlive >= 3, "two renewals succeeded first");
@@ -197,7 +199,7 @@ test("lease renewal fails over to another endpoint, and the lease is lost if it 
 test("a lease is lost one TTL after its request, even if a renewal is in flight", async () => {
   await using deaf = await FakeMember.start({ keepAlive: () => "silence" });
   await using client = new Client({ endpoints: [deaf.endpoint], dialKeepAliveTimeMs: 60_000 });
-  const lease = new KeptLease(client.connection, { id: 5n, ttlSeconds: 1, askedMs: performance.now() - 600 });
+  const lease = new KeptLease(connectionOf(client), { id: 5n, ttlSeconds: 1, askedMs: performance.now() - 600 });
   await new Promise<void>((resolve) => lease.lost.addEventListener("abort", () => resolve(), { once: true }));
   assert.ok(deaf.calls.keepAlive <= 1, "the first renewal was not waited for");
 });
@@ -206,7 +208,7 @@ test("a lease revocation with an unknown outcome is retried, so that its lock is
   const answers = [unavailable("etcdserver: request timed out"), { header }];
   await using member = await FakeMember.start({ revoke: () => answers.shift() ?? "silence" });
   await using client = new Client({ endpoints: [member.endpoint] });
-  await new KeptLease(client.connection, { id: 5n, ttlSeconds: 60, askedMs: performance.now() }).revoke();
+  await new KeptLease(connectionOf(client), { id: 5n, ttlSeconds: 60, askedMs: performance.now() }).revoke();
   assert.equal(member.calls.revoke, 2);
 });
 
@@ -220,7 +222,7 @@ test("a closed client sends nothing more; its watches end, and its leases are le
   await client.put("k", "v");
   const watcher = client.watch("k");
   await watcher.ready();
-  const lease = new KeptLease(client.connection, { id: 5n, ttlSeconds: 1, askedMs: performance.now() });
+  const lease = new KeptLease(connectionOf(client), { id: 5n, ttlSeconds: 1, askedMs: performance.now() });
   setImmediate(() => client.close());
   for await (const _ of watcher) assert.fail("nothing was sent");
   assert.equal((await rejection(client.put("k", "v"))).code, "cancelled");

@@ -1,7 +1,7 @@
 // Tests lease renewal with short and very long TTLs.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Connection } from "../../../src/client/connection/connection.ts";
+import { ClusterConnection } from "../../../src/client/connection/cluster-connection.ts";
 import { Client } from "../../../src/client/index.ts";
 import { renewals } from "../../../src/client/lease.ts";
 import { Cable } from "../../support/cable.ts";
@@ -21,7 +21,10 @@ test("a lease is renewed over a new connection if the old connection silently dr
 test("a lease with a TTL of many years is renewed without a timer overflow", async () => {
   const ttlSeconds = 9_000_000_000;
   await using member = await FakeMember.start({ keepAlive: () => ({ ID: 5n, TTL: BigInt(ttlSeconds) }) });
-  const connection = new Connection({ endpoints: [member.endpoint], requestTimeoutMs: Number.POSITIVE_INFINITY });
+  const connection = new ClusterConnection({
+    endpoints: [member.endpoint],
+    requestTimeoutMs: Number.POSITIVE_INFINITY,
+  });
   const warnings: Error[] = [];
   process.on("warning", (warning) => warnings.push(warning));
   const end = new AbortController();

@@ -1,8 +1,10 @@
 // Tests concurrent calls on one object: a transaction, a watcher, a lock, or the client's authentication.
+
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { UnreachableError } from "../../../src/client/errors.ts";
 import { type Client, op } from "../../../src/client/index.ts";
+import { connectionOf } from "../../../src/client/internal/index.ts";
 import { Testbed } from "../suite/testbed.ts";
 import { inMemory } from "../suite/transports.ts";
 
@@ -45,7 +47,7 @@ test("a transaction's rejected first read fails alone, but an outage fails all w
       return [...(await read()), ...(await read())];
     });
   assert.deepEqual(await readTwice(["", "k"]), ["invalid-argument", "v", "invalid-argument", "v"]);
-  t.mock.method(client.connection, "request", () => Promise.reject(new UnreachableError([])), { times: 1 });
+  t.mock.method(connectionOf(client), "request", () => Promise.reject(new UnreachableError([])), { times: 1 });
   assert.deepEqual(await readTwice(["absent", "k"]), ["unavailable", "unavailable", undefined, "v"]);
 });
 
@@ -145,13 +147,14 @@ test("concurrent calls share one authentication, report their own errors, and re
   await root.auth.rotateTokenKey();
   const watchers = ["a", "b", "c"].map((key) => root.watch(key).ready());
   await root.get("k");
-  const token = root.connection.token();
+  const token = connectionOf(root).token();
   await Promise.all(watchers);
-  assert.equal(root.connection.token(), token);
+  assert.equal(connectionOf(root).token(), token);
 });
 
 /** Runs `interfere` after the member has responded to the client's next call, and before any further call is sent. */
-function afterFirstRead(t: TestContext, { connection }: Client, interfere: () => Promise<unknown>): void {
+function afterFirstRead(t: TestContext, client: Client, interfere: () => Promise<unknown>): void {
+  const connection = connectionOf(client);
   const request = connection.request.bind(connection);
   let first: Promise<Uint8Array> | undefined;
   t.mock.method(connection, "request", (...call: Parameters<typeof request>) => {

@@ -1,5 +1,6 @@
 // Tests the search for a lock's contenders among unrelated keys: its results against a model, its behavior with a
 // member that omits leases, and its number of requests.
+import { connectionOf } from "../../../src/client/internal/index.ts";
 import "../../support/seeded-properties.ts";
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -55,7 +56,7 @@ for (const omitsLeases of [false, true]) {
       }
       assert.equal((await client.lockHolder("n"))?.revision, oldest);
       await using lease = await client.lease(60);
-      await using lock = await Lock.tryAcquire(client.connection, { name: "n", lease });
+      await using lock = await Lock.tryAcquire(connectionOf(client), { name: "n", lease });
       assert.equal(lock === undefined, oldest !== undefined);
     };
     const steps = fc.shuffledSubarray([...CONTENDERS, ...DATA, ...CROWDS], { maxLength: 6 });
@@ -67,7 +68,7 @@ for (const omitsLeases of [false, true]) {
 test("acquiring a free lock takes one request with a few unrelated keys, and skips keys under nested prefixes", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
-  const { mock } = t.mock.method(client.connection, "request");
+  const { mock } = t.mock.method(connectionOf(client), "request");
   const callsOfLock = (): Promise<number> => {
     mock.resetCalls();
     return client.lock("n", () => mock.callCount());
@@ -84,9 +85,9 @@ test("the contender search restarts if its revision is compacted before any of i
   const [client, other] = [testbed.client(), testbed.client()];
   await putKeys(client, crowd("0", 40));
   const { revision } = await other.lock("n");
-  const request = client.connection.request.bind(client.connection);
+  const request = connectionOf(client).request.bind(connectionOf(client));
   let callsLeft = 0;
-  t.mock.method(client.connection, "request", async (...call: Parameters<typeof request>) => {
+  t.mock.method(connectionOf(client), "request", async (...call: Parameters<typeof request>) => {
     if (--callsLeft === 0) await other.compact((await other.put("k", "v")).header.revision);
     return request(...call);
   });
@@ -123,7 +124,8 @@ async function putKeys(client: Client, keys: readonly Key[]): Promise<number> {
 }
 
 /** Removes leases from keys-only responses, as etcd 3.7 does. */
-function omitLeases(t: TestContext, { connection }: Client): void {
+function omitLeases(t: TestContext, client: Client): void {
+  const connection = connectionOf(client);
   const send = connection.request.bind(connection);
   const strip = ({ keysOnly, sortTarget }: RangeRequest, response: RangeResponse): RangeResponse => {
     if (keysOnly && sortTarget !== RangeRequest_SortTarget.VALUE) for (const kv of response.kvs) kv.lease = 0n;

@@ -1,6 +1,8 @@
 // Tests that cleanup still happens when a call is cancelled or its client is closed.
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { connectionOf } from "../../../src/client/internal/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { Testbed } from "../suite/testbed.ts";
 import { inMemory } from "../suite/transports.ts";
@@ -20,8 +22,8 @@ for (const keepSeconds of [60, Number.POSITIVE_INFINITY]) {
             if (how === "closed") client.close();
             else cancel.abort();
           };
-          const request = client.connection.request.bind(client.connection);
-          t.mock.method(client.connection, "request", (...call: Parameters<typeof request>) => {
+          const request = connectionOf(client).request.bind(connectionOf(client));
+          t.mock.method(connectionOf(client), "request", (...call: Parameters<typeof request>) => {
             queueMicrotask(count);
             return request(...call).finally(count);
           });

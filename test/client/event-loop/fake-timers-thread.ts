@@ -1,8 +1,10 @@
 // A worker thread that uses the client under fake timers, installed before any import as Jest does. The clocks are
 // frozen, and no global timer ever fires. `workerData` has the endpoints. A failure terminates the thread with its
 // error.
+
 import assert from "node:assert/strict";
 import { workerData } from "node:worker_threads";
+import { connectionOf } from "../../../src/client/internal/index.ts";
 
 const never = () => ({ ref: never, unref: never });
 const nothing = (): void => undefined;
@@ -41,7 +43,7 @@ const { healthy, faulty }: { readonly healthy: string; readonly faulty: string }
   await using client = new Client({ endpoints: [faulty] });
   await client.get("retried after pauses");
   await assert.rejects(client.watch("refused").ready(), { code: "permission-denied" });
-  const unanswered = client.connection.request("/etcdserverpb.KV/Put", new Uint8Array(0), {
+  const unanswered = connectionOf(client).request("/etcdserverpb.KV/Put", new Uint8Array(0), {
     kind: "write",
     timeoutMs: 50,
   });

@@ -1,8 +1,10 @@
 // Tests leases, locks and elections. A client must never report that it holds a lock or lease that it has lost.
+
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { UnreachableError } from "../../../src/client/errors.ts";
 import { type Client, op, RpcError } from "../../../src/client/index.ts";
+import { connectionOf } from "../../../src/client/internal/index.ts";
 import type { Member } from "../../../src/db/api/index.ts";
 import { eventually } from "../../support/eventually.ts";
 import { type Route, Testbed, type Transport } from "./testbed.ts";
@@ -142,8 +144,8 @@ export function lockTests(transport: Transport): void {
   test("a holder notices the deletion of its key, even if an outage kept its watch from beginning", async (t) => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
-    const duplex = client.connection.duplex.bind(client.connection);
-    const { mock } = t.mock.method(client.connection, "duplex");
+    const duplex = connectionOf(client).duplex.bind(connectionOf(client));
+    const { mock } = t.mock.method(connectionOf(client), "duplex");
     let outages = 1;
     mock.mockImplementation((method, options) =>
       method.name === "Watch" && outages-- > 0 ? Promise.reject(new UnreachableError([])) : duplex(method, options),

@@ -1,7 +1,9 @@
 // The section "Calls in flight" of docs/reference/client-api.md, with a low limit and a slow member.
+
 import assert from "node:assert/strict";
 import { IN_FLIGHT_MAX } from "../../../src/client/connection/call-limiter.ts";
 import { type Client, IndeterminateError, KV, RpcError } from "../../../src/client/index.ts";
+import { connectionOf } from "../../../src/client/internal/index.ts";
 import * as clock from "../../../src/client/real-time.ts";
 import { SERVERS } from "../imitate-etcd.ts";
 import { assertTime, type Program, type Stage, testOnStage } from "./stage.ts";
@@ -28,7 +30,7 @@ function slowDown(stage: Stage): () => number {
 
 async function limitedProgram(stage: Stage, options: Parameters<Stage["program"]>[0] = {}): Promise<Program> {
   const program = stage.program({ requestTimeoutMs: TIMEOUT_MS, ...options });
-  program.client.connection.limiters.calls.inFlightMax = { calls: LIMIT, bytes: 10_000 };
+  connectionOf(program.client).limiters.calls.inFlightMax = { calls: LIMIT, bytes: 10_000 };
   await program.client.increment("ready");
   return program;
 }

@@ -1,7 +1,9 @@
 // The section "Releases" of docs/reference/client-api.md.
+
 import assert from "node:assert/strict";
 import { Prng } from "../../../src/base/index.ts";
 import { type Client, op } from "../../../src/client/index.ts";
+import { connectionOf } from "../../../src/client/internal/index.ts";
 import { Election, Lock } from "../../../src/protocol/etcd/proto/index.ts";
 import { assertTime, type Program, type Stage, testOnStage } from "./stage.ts";
 
@@ -59,7 +61,7 @@ function slowProgram(stage: Stage): Program {
   const execute = member.execute.bind(member);
   member.execute = async (...args) => (await Promise.all([execute(...args), stage.sleep(WRITE_MS)]))[0];
   const program = stage.program({ requestTimeoutMs: TIMEOUT_MS });
-  program.client.connection.limiters.calls.inFlightMax = { calls: LIMIT, bytes: 10_000 };
+  connectionOf(program.client).limiters.calls.inFlightMax = { calls: LIMIT, bytes: 10_000 };
   return program;
 }
 
@@ -84,7 +86,7 @@ for (const seed of [1, 2]) {
     const { client } = seed % 2 === 0 ? await stage.enableAuthentication() : stage.program();
     for (let round = 0; round < 32; round++) {
       const calls = random.pick([1, 3, 8]);
-      client.connection.limiters.calls.inFlightMax = { calls, bytes: random.pick([1000, 1_000_000]) };
+      connectionOf(client).limiters.calls.inFlightMax = { calls, bytes: random.pick([1000, 1_000_000]) };
       let writes: Promise<unknown>[] = [];
       const job = async () => {
         await stage.sleep(random.pick([0, 0, 900, 1500, 5500]));
@@ -167,7 +169,7 @@ testOnStage("a cancelled waiter leaves without waiting for earlier writes", asyn
 
 testOnStage("a waiting release does not undo a later acquisition of the same lease or lock", async (stage) => {
   const { client } = slowProgram(stage);
-  const { connection } = client;
+  const connection = connectionOf(client);
   const request = { name: Buffer.from("name"), lease: (await client.grantLease(900)).id };
   const { key } = await connection.unary(Lock.method.lock, request);
   const lease = await client.lease(900);
@@ -190,7 +192,7 @@ function increments(client: Client, length: number): Promise<unknown> {
 const BACKLOGS: Record<string, (client: Client) => Promise<unknown>> = {
   "a large put": (client) => client.put("large", "v".repeat(1_200_000)),
   "queued puts": (client) => {
-    client.connection.limiters.calls.inFlightMax = { calls: LIMIT, bytes: 10_000 };
+    connectionOf(client).limiters.calls.inFlightMax = { calls: LIMIT, bytes: 10_000 };
     return burst(client);
   },
   "queued increments": (client) => increments(client, 250),
@@ -240,7 +242,7 @@ testOnStage("a release that has waited on a live connection has time to reconnec
   const program = stage.program({ dialTimeoutMs: 200 });
   const { client } = program;
   const lock = await client.lock("name");
-  const finishWrite = client.connection.unsentWrites.add();
+  const finishWrite = connectionOf(client).unsentWrites.add();
   const released = lock.release();
   await stage.sleep(500);
   program.disconnect();
@@ -273,7 +275,7 @@ testOnStage("tryLock writes nothing to a held lock while the release of another 
 
 testOnStage("writes that wait for releases keep their positions in a queue of reads", async ({ other: client }) => {
   const locks = await Promise.all(Array.from({ length: 10 }, (_, index) => client.lock(`name ${index}`)));
-  client.connection.limiters.calls.inFlightMax = { calls: LIMIT, bytes: 10_000 };
+  connectionOf(client).limiters.calls.inFlightMax = { calls: LIMIT, bytes: 10_000 };
   let reads = 0;
   let isOver = false;
   const readers = Array.from({ length: 100 }, async () => {
@@ -321,7 +323,7 @@ for (const { releases, limit } of [
     await client.increment("n");
     const locks = await Promise.all(Array.from({ length: releases }, (_, index) => client.lock(`name-${index}`)));
     const backlog = (group: string) => times(2000, (index) => client.increment(`${group}/${index % 20}`));
-    const { connection } = client;
+    const connection = connectionOf(client);
     const request = connection.request.bind(connection);
     let [requests, requestsMax] = [0, 0];
     connection.request = (...args) => {

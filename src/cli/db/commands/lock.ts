@@ -1,7 +1,7 @@
 // `keelson lock`: holds a lock, alone or while a program runs.
 import { type Command, Option } from "commander";
-import { type Connection, type KeptLease, Lock } from "../../../client/index.ts";
-import { firstInQueue, LinkedAbort, within } from "../../../client/internal/index.ts";
+import { type KeptLease, Lock } from "../../../client/index.ts";
+import { type ClusterConnection, firstInQueue, LinkedAbort, within } from "../../../client/internal/index.ts";
 import { writeStderr } from "../../../platform/terminal/index.ts";
 import { integer } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
@@ -132,7 +132,7 @@ function warnAboutFlagsAfterProgram({ parent, options }: Command): void {
 }
 
 /** Throws LockBusy if another client holds the lock after `timeoutMs`. */
-async function acquire(connection: Connection, waiter: Waiter, timeoutMs: number | undefined): Promise<Lock> {
+async function acquire(connection: ClusterConnection, waiter: Waiter, timeoutMs: number | undefined): Promise<Lock> {
   if (timeoutMs === undefined) return Lock.acquire(connection, waiter);
   if (timeoutMs === 0) {
     const lock = await Lock.tryAcquire(connection, waiter);
@@ -150,7 +150,7 @@ async function acquire(connection: Connection, waiter: Waiter, timeoutMs: number
  * cluster may be down. So this reads the holder, and rejects with LockBusy or with the error of that read.
  */
 async function rejectIfBusyAfter(
-  connection: Connection,
+  connection: ClusterConnection,
   { name, lease, signal }: Waiter,
   timeoutMs: number,
 ): Promise<void> {

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { type Command, InvalidArgumentError } from "commander";
 import { printable } from "../../../base/index.ts";
-import type { Connection } from "../../../client/index.ts";
+import type { ClusterConnection } from "../../../client/internal/index.ts";
 import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import {
   Cluster,
@@ -167,12 +167,12 @@ function highestNumbered(members: readonly Member[], { pattern }: Hosts): readon
 }
 
 /** Lists the members. Succeeds only on a member that has caught up with a leader. */
-function linearizableList(connection: Connection, read: Session["read"]): Promise<MemberListResponse> {
+function linearizableList(connection: ClusterConnection, read: Session["read"]): Promise<MemberListResponse> {
   return connection.unary(Cluster.method.memberList, { linearizable: true }, read);
 }
 
 /** Requests the status. Succeeds on any running member, even without a leader. */
-function requestStatus(connection: Connection, read: Session["read"]): Promise<StatusResponse> {
+function requestStatus(connection: ClusterConnection, read: Session["read"]): Promise<StatusResponse> {
   return connection.unary(Maintenance.method.status, {}, read);
 }
 
@@ -195,7 +195,7 @@ function surplusMembers(members: readonly Member[], { pattern, count }: Hosts): 
 async function answeringMembers(
   members: readonly Member[],
   { flags, read }: Session,
-  call: (connection: Connection, read: Session["read"]) => Promise<MemberListResponse | StatusResponse>,
+  call: (connection: ClusterConnection, read: Session["read"]) => Promise<MemberListResponse | StatusResponse>,
 ): Promise<readonly Member[]> {
   const urls = members.flatMap(({ clientURLs }) => clientURLs);
   const answers = await callEachEndpoint(urls, flags, (connection) => call(connection, read));

@@ -1,7 +1,7 @@
 // An import in two phases: compare every key with the cluster, then write the keys that differ.
 import { assert } from "../../../base/index.ts";
-import { type Connection, compare, IndeterminateError, op, type TxnResult } from "../../../client/index.ts";
-import { errorNameOf, Txn } from "../../../client/internal/index.ts";
+import { compare, IndeterminateError, op, type TxnResult } from "../../../client/index.ts";
+import { type ClusterConnection, errorNameOf, Txn } from "../../../client/internal/index.ts";
 import { requestBytesOf, sendInBatches } from "./batches.ts";
 import { describeEntry, type Entry, formatKeyCount } from "./key-file.ts";
 
@@ -15,7 +15,7 @@ type ImportCounts = Record<"created" | "updated" | "unchanged" | "leasedInInput"
 export class Importer {
   /** The keys to write, in input order. A key that `write` has to skip is removed. */
   readonly changes = new Map<Entry, "create" | "update">();
-  readonly #connection: Connection;
+  readonly #connection: ClusterConnection;
   readonly #entries: readonly Entry[];
   readonly #signal: AbortSignal;
   readonly #overwrite: boolean;
@@ -26,7 +26,12 @@ export class Importer {
   #request: { readonly batch: readonly Entry[]; readonly isWrite: boolean } | undefined;
 
   /** With `overwrite: false`, the import only creates missing keys. */
-  constructor(connection: Connection, entries: readonly Entry[], signal: AbortSignal, { overwrite = true } = {}) {
+  constructor(
+    connection: ClusterConnection,
+    entries: readonly Entry[],
+    signal: AbortSignal,
+    { overwrite = true } = {},
+  ) {
     this.#connection = connection;
     this.#entries = entries;
     this.#signal = signal;

@@ -1,4 +1,5 @@
 // An app: a process with one client and several activities. After a crash it starts again with a new client.
+import { connectionOf } from "../../../client/internal/index.ts";
 import type { AppPlan, RunPlan, SideActivity } from "../plan.ts";
 import type { RunStage } from "../stage.ts";
 import { ELECTION_NAME, LOCK_NAME } from "../users.ts";
@@ -59,8 +60,8 @@ export function startApp(stage: RunStage, app: AppPlan): void {
     const random = stage.run.random(`${app.name}/life ${++startCount}`);
     const members = random.shuffle([...stage.initialMembers, ...stage.joiners]);
     const client = stage.connect(app.user, { members, requestTimeoutMs: app.requestTimeoutMs, ...app.dialing });
-    client.connection.pageSizes = app.pageSizes;
-    const limiter = client.connection.limiters.calls;
+    connectionOf(client).pageSizes = app.pageSizes;
+    const limiter = connectionOf(client).limiters.calls;
     const { callsInFlightMax } = stage.plan;
     if (callsInFlightMax !== undefined) limiter.inFlightMax = { ...limiter.inFlightMax, calls: callsInFlightMax };
     const loops = kinds.map((kind, index) => {

@@ -1,6 +1,7 @@
 // The workload for the server-side Lock and Election services. Contenders wait, cancel, lose their lease, and retry.
+
 import { IndeterminateError, type KeptLease } from "../../../client/index.ts";
-import { KeyValue } from "../../../client/internal/index.ts";
+import { connectionOf, KeyValue } from "../../../client/internal/index.ts";
 import { Election, type LeaderKey, type LeaderResponse, Lock } from "../../../protocol/etcd/proto/index.ts";
 import type { ExpectedError } from "../stage.ts";
 import { LEASED_PREFIX } from "../users.ts";
@@ -133,7 +134,7 @@ async function readLeader({ stage, name: reader, client }: Actor): Promise<void>
 /** Each message must show the head of the queue at its revision, which is newer than that of the last message. */
 async function observe({ stage, name: reader, client, random }: Actor): Promise<void> {
   let notBefore = stage.evidence.latestKnownRevision;
-  const stream = await client.connection.answers(Election.method.observe, { name: NAME });
+  const stream = await connectionOf(client).answers(Election.method.observe, { name: NAME });
   void stage.run.sleep(random.integer({ from: 1, to: 1500 })).then(() => stream.cancel());
   for await (const { header, kv } of messagesOf<LeaderResponse>(stream)) {
     const revision = Number(header?.revision);

@@ -1,5 +1,7 @@
 // A batch of so many keys that members read, delete and deliver them in several steps, while other calls interleave.
+
 import { KV, op } from "../../../client/index.ts";
+import { connectionOf } from "../../../client/internal/index.ts";
 import type { RangeStreamResponse } from "../../../protocol/etcd/proto/index.ts";
 import { LONG_TTL_SECONDS, type RunStage } from "../stage.ts";
 import { PRIVATE_PREFIX } from "../users.ts";
@@ -29,7 +31,7 @@ export async function putWideBatch(stage: RunStage): Promise<void> {
   stage.expectEqual("the keys of the wide batch's lease", attached.sort(), keys);
   const streamKeys = async (): Promise<void> => {
     const range = { key: Buffer.from(PREFIX), rangeEnd: Buffer.from(END) };
-    const stream = await client.connection.answers(KV.method.rangeStream, range);
+    const stream = await connectionOf(client).answers(KV.method.rangeStream, range);
     const streamed: string[] = [];
     for await (const { rangeResponse } of messagesOf<RangeStreamResponse>(stream))
       for (const { key } of rangeResponse?.kvs ?? []) streamed.push(toText(key));
