@@ -304,10 +304,11 @@ test(
     const member = memberOf(program.pid);
     assert.doesNotMatch(readFileSync(`/proc/${member}/environ`, "utf8"), /NODE_OPTIONS|ETCD_NAME|NOTIFY_SOCKET/);
     assert.match(readFileSync(`/proc/${member}/cmdline`, "utf8"), /--max-old-space-size=200\0/);
-    for (const signal of ["SIGTERM", "SIGINT"]) process.kill(member, signal);
+    for (const signal of ["SIGTERM", "SIGINT", "SIGUSR1", "SIGUSR2"]) process.kill(member, signal);
     program.write("\n");
     assert.equal(await program.ended(), 0, program.output);
     assert.equal(program.stdout, "open\ndefault\n");
+    assert.doesNotMatch(program.stderr, /Debugger|inspector/);
     assert.ok(hasExited(member));
   },
 );

@@ -1,5 +1,7 @@
 // A cluster of three member processes on this machine, for `keelson dev`.
+
 export { ServerConfigError } from "../config/config-error.ts";
+export { ignoreUserSignals } from "../process/user-signals.ts";
 export { type ClusterPlan, planCluster, portsFrom, urlAt } from "./cluster-plan.ts";
 export { certificateFiles } from "./dev-certificates.ts";
 export { DevCluster, type DevClusterListener, prepareCluster } from "./dev-cluster.ts";

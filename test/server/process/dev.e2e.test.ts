@@ -43,6 +43,19 @@ test("keelson dev restarts a killed member with its data, and stops cleanly on S
   assert.match(elsewhere.output, /uses the ports \d+, \d+, \d+; start it without --base-port and --ports/);
 });
 
+test("keelson dev and its members ignore SIGUSR1 and SIGUSR2", async () => {
+  await using dev = await DevProcess.start();
+  await dev.prints(/ready, m[123] is the leader/, { on: "output" });
+  const pids = [dev.pid ?? assert.fail(), ...dev.memberPids];
+  for (const pid of pids) for (const signal of ["SIGUSR1", "SIGUSR2"]) process.kill(pid, signal);
+  for (const url of dev.clientUrls) {
+    await using client = new Client({ endpoints: url });
+    await client.put("k", "v");
+  }
+  assert.equal(await dev.stop("SIGINT"), 0);
+  assert.doesNotMatch(dev.output, /Debugger|inspector|restarting it/);
+});
+
 test("keelson dev exits on a signal before --for has elapsed", async () => {
   await using dev = await DevProcess.start({ flags: ["--for=1000000"] });
   await dev.prints(/Ctrl-C stops/, { on: "output" });

@@ -177,3 +177,14 @@ test("a member starts with advertised URLs that browsers reject, as in etcd's in
   assert.equal(await getWith({ host: "db.1:2379" }, odd.member(0).clientUrl), 200);
   assert.equal(await getWith({ host: "db.2:2379" }, odd.member(0).clientUrl), 421);
 });
+
+test("a member ignores SIGUSR1 and SIGUSR2", async () => {
+  await using own = await Cluster.start({ product: "keelson" });
+  const member = own.member(0);
+  member.signal("SIGUSR1");
+  member.signal("SIGUSR2");
+  await using client = new Client({ endpoints: member.clientUrl });
+  await client.put("k", "v");
+  assert.equal(await member.stop(), 0);
+  assert.doesNotMatch(member.log, /Debugger|inspector/);
+});

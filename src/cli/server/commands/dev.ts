@@ -5,7 +5,14 @@ import { Command } from "commander";
 import { messageOf } from "../../../base/index.ts";
 import { buildSiteIfStale } from "../../../platform/package/site/index.ts";
 import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
-import { type ClusterPlan, DevCluster, planCluster, portsFrom, prepareCluster } from "../../../server/dev/index.ts";
+import {
+  type ClusterPlan,
+  DevCluster,
+  ignoreUserSignals,
+  planCluster,
+  portsFrom,
+  prepareCluster,
+} from "../../../server/dev/index.ts";
 import { ConfigError, integer, listOf } from "../../flags.ts";
 import { gettingStartedText } from "../getting-started.ts";
 
@@ -57,6 +64,7 @@ async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
       `keelson dev: "${first}" is not a flag; with npm, put -- before the flags: npm start -- --base-port 4000\n`,
     );
   const plan = await planAndPrepareCluster(flags);
+  ignoreUserSignals();
   const signal = nextSignal();
   print(`starting three members on 127.0.0.1, data and logs in ${path.relative("", plan.directory) || "."}`);
   const cluster = startCluster(plan, extra);
