@@ -31,6 +31,6 @@ export function securityWarnings({ listenClientUrls, listenPeerUrls, security }:
 }
 
 /** Whether other machines can reach the URL. */
-function isExposed({ host, socketFile }: ParsedUrl): boolean {
+export function isExposed({ host, socketFile }: ParsedUrl): boolean {
   return socketFile === undefined && host !== "localhost" && host !== "::1" && !host.startsWith("127.");
 }

@@ -56,6 +56,17 @@ for (const flags of [
   });
 }
 
+test("--check and startup both reject client certificates that no listener would ask for", async () => {
+  await using cluster = await Cluster.create({ product: "keelson", secure: true });
+  // The address is reserved for documentation, so the member could not listen on it even if it tried.
+  const flags = [...cluster.member(0).flags, "--listen-client-urls=http://192.0.2.1:2379"];
+  for (const words of [["serve"], ["serve", "--check"]]) {
+    const { status, stderr } = await runKeelson([...words, ...flags]);
+    assert.equal(status, 2);
+    assert.match(stderr, /http:\/\/192\.0\.2\.1:2379 would admit everyone/);
+  }
+});
+
 test("snapshot restore rejects --check", async () => {
   const { status, stderr } = await runKeelson(["snapshot", "restore", "backup.db", "--check"]);
   assert.notEqual(status, 0);
