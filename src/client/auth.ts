@@ -82,6 +82,7 @@ export class AuthCalls {
    * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
    * user exists.
    * @throws IndeterminateError if it is unknown whether the write was applied.
+   * @throws TypeError if the password is empty.
    */
   async addUser(user: string, given?: string | NewUserOptions, more: Cancellable = {}): Promise<void> {
     // `users.map(auth.addUser, auth)` passes an index and the array. The index must not become the password.
@@ -89,6 +90,7 @@ export class AuthCalls {
     const options: NewUserOptions = isArrayCallback ? {} : userOptionsOf(given, more);
     checkLeniently("auth.addUser", options, { password: is.printable, signal: is.signal });
     const { password, signal } = options;
+    requireNonEmpty("addUser", password);
     const request = {
       name: user,
       password: password ?? "",
@@ -113,9 +115,11 @@ export class AuthCalls {
    * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
    * user is unknown.
    * @throws IndeterminateError if it is unknown whether the write was applied.
+   * @throws TypeError if the password is empty.
    */
   async changePassword(user: string, password: string, options: Cancellable = {}): Promise<void> {
     const call = callOf("changePassword", "write", options, { user, password });
+    requireNonEmpty("changePassword", password);
     await this.#connection.unary(Auth.method.userChangePassword, { name: user, password }, call);
   }
 
@@ -239,13 +243,17 @@ export class AuthCalls {
 
 /**
  * Merges the arguments of `addUser` into one options object. `given` is either the options, or a password that is
- * followed by the options `more`. An empty string means "no password", because `password && { password }` evaluates to
- * it if the password is empty.
+ * followed by the options `more`.
  */
 function userOptionsOf(given: string | NewUserOptions | undefined, more: Cancellable): NewUserOptions {
   // A Buffer is a password, for example from `readFile`. Any other object holds the options.
   if (isObject(given) && !Buffer.isBuffer(given)) return given;
-  return { ...more, password: (given as string | undefined) || undefined };
+  return { ...more, password: given === "" ? "" : (given as string | undefined) || undefined };
+}
+
+/** An empty password usually comes from an unset variable, and would open the account to everyone, or lock it. */
+function requireNonEmpty(method: string, password: string | undefined): void {
+  if (password?.length === 0) throw new TypeError(`auth.${method}: the password must not be empty`);
 }
 
 /** Validates a method's options and string arguments, and returns the options for its RPC. */

@@ -204,6 +204,21 @@ describe("CLI database commands", () => {
     }
   });
 
+  test("an empty new password is rejected, and changes nothing", async () => {
+    await ok("user", "add", "eve:secret");
+    for (const words of [
+      ["add", "nobody:"],
+      ["add", "nobody", "--new-user-password="],
+      ["add", "nobody"],
+      ["passwd", "eve"],
+    ]) {
+      const { status, stderr } = await run(["user", ...words], "\n");
+      assert.deepEqual([status, /the new password is empty; .* --no-password/.test(stderr)], [2, true], stderr);
+    }
+    assert.doesNotMatch(await ok("user", "list"), /nobody/);
+    await ok("user", "add", "nobody:", "--no-password");
+  });
+
   test("a password from standard input may have a byte order mark and CRLF, but must be UTF-8", async () => {
     const utf16 = Buffer.from("\uFEFFgrün\r\n", "utf16le");
     assert.equal((await run(["user", "add", "bob"], "\uFEFFgrün\r\n")).stdout, "User bob created\n");

@@ -59,6 +59,14 @@ async function readPipedLine(): Promise<string | undefined> {
   }
 }
 
+/** Throws ConfigError if a new password is empty, as it is when a script takes it from an unset variable. */
+export function requireNewPassword(password: string): string {
+  if (password !== "") return password;
+  throw new ConfigError(
+    'the new password is empty; nothing was changed. To create a user who has only a certificate, run "user add NAME --no-password"',
+  );
+}
+
 /** Prompts twice on a terminal. Without `isInteractive`, always reads the next line of standard input. */
 export async function readNewPassword(
   user: string,

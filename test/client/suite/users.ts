@@ -73,6 +73,17 @@ export function userTests(transport: Transport): void {
     assert.equal((await backUp(root)).length, chunks.length);
     await assert.rejects(backUp(ann), { code: "permission-denied" });
   });
+
+  test("an empty new password is rejected before anything is sent", async () => {
+    await using testbed = await Testbed.start(transport);
+    const { root, ann } = await withUsers(testbed);
+    const empty = { name: "TypeError", message: /the password must not be empty/ };
+    await assert.rejects(root.auth.addUser("eve", ""), empty);
+    await assert.rejects(root.auth.addUser("eve", { password: "" }), empty);
+    await assert.rejects(root.auth.changePassword("ann", ""), empty);
+    await root.auth.addUser("eve");
+    await ann.put("app/k", "v");
+  });
 }
 
 /** Turns authentication on, and returns a client for each user. Ann may read and write "app/". */

@@ -11,7 +11,7 @@ import {
   AuthUserRevokeRoleResponseSchema,
 } from "../../../protocol/etcd/proto/index.ts";
 import { roleRendering, successRendering, userRendering, usersRendering } from "../output/auth-renderings.ts";
-import { readNewPassword, splitCredentials } from "../passwords.ts";
+import { readNewPassword, requireNewPassword, splitCredentials } from "../passwords.ts";
 import { DatabaseCommand, type DatabaseFlags, inSession, withDatabaseFlags } from "../session.ts";
 
 interface PasswordFlags extends DatabaseFlags {
@@ -50,11 +50,13 @@ function addCommand(): Command {
     .option("--new-user-password <password>", "password of the new user")
     .action(async (text: string, flags: AddFlags) => {
       const { user, password } = splitCredentials(text);
-      const givenPassword = flags.noPassword === true ? "" : (flags.newUserPassword ?? password);
+      const noPassword = flags.noPassword === true;
+      const newPassword = async (): Promise<string> =>
+        flags.newUserPassword ?? password ?? (await readNewPassword(user, { isInteractive: flags.interactive }));
       const request = {
         name: user,
-        password: givenPassword ?? (await readNewPassword(user, { isInteractive: flags.interactive })),
-        options: { noPassword: flags.noPassword === true },
+        password: noPassword ? "" : requireNewPassword(await newPassword()),
+        options: { noPassword },
       };
       await inSession(flags, async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.userAdd, request, write);
@@ -103,7 +105,7 @@ function passwordCommand(): Command {
     .description("Changes a user's password. All of the user's clients must then authenticate again.")
     .argument("<name>", "name of the user")
     .action(async (name: string, flags: PasswordFlags) => {
-      const password = await readNewPassword(name, { isInteractive: flags.interactive });
+      const password = requireNewPassword(await readNewPassword(name, { isInteractive: flags.interactive }));
       await inSession(flags, async ({ connection, write, print }) => {
         const response = await connection.unary(Auth.method.userChangePassword, { name, password }, write);
         print(successRendering(AuthUserChangePasswordResponseSchema, response, "Password updated"));
