@@ -58,13 +58,18 @@ export async function sync(file: string): Promise<void> {
   }
 }
 
-/** Replaces a small file atomically and durably. Only its owner can read it. Rejects with system errors. */
-export async function replaceFile(file: string, text: string): Promise<void> {
-  const temporary = `${file}.new`;
+/** The name under which `replaceFile` writes a file until it is complete. */
+export function temporaryFileOf(file: string): string {
+  return `${file}.new`;
+}
+
+/** Replaces a file atomically and durably. Only its owner can read it. Rejects with system errors. */
+export async function replaceFile(file: string, content: string | Iterable<Uint8Array>): Promise<void> {
+  const temporary = temporaryFileOf(file);
   const handle = await open(temporary, "w", 0o600);
   try {
     await inheritOwner(temporary);
-    await handle.writeFile(text);
+    for (const chunk of typeof content === "string" ? [content] : content) await handle.writeFile(chunk);
     await promisify(fsync)(handle.fd);
   } finally {
     await handle.close();

@@ -2,8 +2,8 @@
 // epoch, which keeps the old members from connecting (db/join/epoch.ts).
 
 import type { Runtime } from "../../db/adapters/peers/index.ts";
-import { hasMoved, livingPeers } from "../../db/join/index.ts";
-import type { EventLog } from "../../db/member/index.ts";
+import { hasMoved, livingPeers, sharesUrl } from "../../db/join/index.ts";
+import { type EventLog, idText } from "../../db/member/index.ts";
 import type { RecordedMembership } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
@@ -11,6 +11,7 @@ import { type MemberIdentity, type MemberRecord, randomId64 } from "../identity/
 import type { PeerAccess } from "../peers/index.ts";
 import { warnOfOverrides } from "./doubts.ts";
 import { askKnownPeers } from "./known-peers.ts";
+import { recordedUrls } from "./moved.ts";
 
 interface ForceParts {
   readonly recorded: RecordedMembership;
@@ -37,6 +38,22 @@ export async function beginForcing(config: StartConfig, record: MemberRecord, pa
   const change = { id: identity.memberId, moveId: epoch, from: oldUrls, to: config.initialAdvertisePeerUrls };
   const overriddenSafetyMarks = record.beganForcing(epoch, hasNewAddress ? [change] : undefined);
   warnOfOverrides(parts.log, overriddenSafetyMarks, "--force-new-cluster");
+}
+
+/**
+ * Warns if the forced cluster lists this member at other peer URLs than it advertises, so that new members could not
+ * reach it. They are not simply replaced, because the operator may have started this member with the default URL.
+ */
+export function warnOfOldPeerUrls(
+  { initialAdvertisePeerUrls: advertised }: StartConfig,
+  identity: MemberIdentity,
+  { recorded, log }: Pick<ForceParts, "recorded" | "log">,
+): void {
+  const listed = recordedUrls(identity, recorded);
+  if (identity.isRelocating || listed.length === 0 || sharesUrl({ peerUrls: listed }, { peerUrls: advertised })) return;
+  log.warn(
+    `--initial-advertise-peer-urls has changed, but the cluster still lists this member at ${listed.join()}. If the member has moved, its peer URL needs an update before you add members: run "keelson member update ${idText(identity.memberId)} --peer-urls ${advertised.join()}"`,
+  );
 }
 
 /** Throws ServerConfigError if the peers show that the cluster still has a leader or a running majority. */

@@ -11,7 +11,7 @@ export {
   readProvisionalId,
 } from "../identity/index.ts";
 export { ANNOUNCE_PATH, JOIN_PATH, type PeerAccess, requestJoin } from "../peers/index.ts";
-export type { StorageAdapters } from "../storage/data-files.ts";
+export type { StorageAdapters } from "../storage/storage-adapters.ts";
 export type { UndecidedCause } from "./auto-start.ts";
 export { DataLossError } from "./data-loss.ts";
 export { type OpenedMember, openMember } from "./open-member.ts";

@@ -9,7 +9,7 @@ import type { StartConfig } from "../config/start-config.ts";
 import type { MemberIdentity } from "../identity/index.ts";
 import { dataLayout, watchDirectories } from "../identity/index.ts";
 import type { PeerAccess, Resolve } from "../peers/index.ts";
-import type { StorageAdapters } from "../storage/data-files.ts";
+import type { StorageAdapters } from "../storage/storage-adapters.ts";
 import type { AutoStartEvents } from "./auto-start.ts";
 import type { StepState, WaitOptions } from "./wait-reporter.ts";
 
