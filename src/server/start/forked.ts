@@ -46,8 +46,8 @@ export function forkedWait(config: StartConfig, { memberId }: MemberIdentity): W
       "This member may hold the only copy of acknowledged writes, so it neither serves nor votes, and is not replaced automatically.",
       `To save its data, stop it and run "keelson snapshot save forked.db ${directories}".`,
       `To keep the cluster's data, run "keelson member remove ${id}" with the --endpoints of another member${rejoining}.`,
-      `To keep this member's data instead, stop all members, move their data away, and run "keelson snapshot restore forked.db --bump-revision 1000000000 --mark-compacted" on each, with that member's settings, --initial-cluster-state=new and a new --initial-cluster-token.`,
-      "The higher revision prevents watchers from silently missing writes. If a majority has diverged, save and restore the data of the member that you choose",
+      `To keep this member's data instead, stop all members, move their data away, and run "keelson snapshot restore forked.db" on each, with that member's settings, --initial-cluster-state=new and a new --initial-cluster-token.`,
+      "If a majority has diverged, save and restore the data of the member that you choose",
     ].join(" "),
   };
 }
