@@ -14,7 +14,15 @@ type RaftState =
   | "entryAt"
   | "hasForked"
   | "raftStatus";
-type ClusterState = "isLearner" | "voters" | "members" | "wasRemoved" | "alarms" | "clusterVersion" | "stateHashes";
+type ClusterState =
+  | "isLearner"
+  | "voters"
+  | "members"
+  | "wasRemoved"
+  | "historyId"
+  | "alarms"
+  | "clusterVersion"
+  | "stateHashes";
 type Load =
   | "space"
   | "logNeeds"
