@@ -19,7 +19,7 @@ import type { MemberHost, RunningMember } from "./start-member.ts";
 
 interface ReadOnlyHost extends Pick<MemberHost, "clock" | "api"> {
   readonly storage: ReplicaStorage &
-    Pick<MemberStorage, "clusterId" | "memberId" | "engines" | "needsCatchUp"> & {
+    Pick<MemberStorage, "clusterId" | "backupCluster" | "memberId" | "engines" | "needsCatchUp"> & {
       readonly notes: Pick<MemberStorage["notes"], "read">;
     };
 }
@@ -35,7 +35,7 @@ const NO_PEERS: PeerLinks = {
  * because only then is its log certain to contain every acknowledged write.
  */
 export function startReadOnlyMember(config: MemberConfig, { clock, storage, api }: ReadOnlyHost): RunningMember {
-  const { clusterId, memberId, engines } = storage;
+  const { clusterId, backupCluster, memberId, engines } = storage;
   const isAlone = isOnlyVoter(nodeIdOf(memberId), storage);
   // A sole voter is its own quorum, so its whole log counts as committed.
   const recovered = isAlone ? withAllCommitted(storage.recovered) : storage.recovered;
@@ -48,7 +48,7 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
   // Report an outage so that clients fail over, unless there is no other voter to fail over to.
   const availability = fixedAvailability(isAlone ? undefined : "disk-full");
   const member = new ReplicatedMember(
-    { clusterId, memberId, replica, loop, clock, peers: NO_PEERS, engines, firstCatchUp, availability },
+    { clusterId, backupCluster, memberId, replica, loop, clock, peers: NO_PEERS, engines, firstCatchUp, availability },
     { ...config, readOnly: { isAlone } },
   );
   api.serve(member);

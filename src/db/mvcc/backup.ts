@@ -1,9 +1,10 @@
 // Backups in etcd's snapshot format, a bbolt file. etcd's tools can read ours, and we can restore etcd's.
 
+import { isWrittenByEtcd } from "./backup-origin.ts";
 import { PAGE_BYTES } from "./bolt/pages.ts";
 import { BoltError, BoltFile, type ReadFile } from "./bolt/reader.ts";
 import { type BucketRows, boltPages, writeBolt } from "./bolt/writer.ts";
-import { bytesOf, compareBytes, textOf } from "./bytes.ts";
+import { bytesOf, compareBytes } from "./bytes.ts";
 import { decodeKeyValue } from "./key-value.ts";
 import { decodeLease, encodeLease } from "./lease-record.ts";
 import { RESTORED_REVISION_MAX, revisionKey, revisionOf } from "./revision.ts";
@@ -18,9 +19,6 @@ const BUCKETS = ["key", "lease", "meta"];
 /** The names of the compaction revisions in "meta". etcd encodes their values as revision keys. */
 const COMPACTION_NAMES: readonly StoreNumber[] = ["finishedCompactRev", "scheduledCompactRev"];
 
-/** The bucket that records where and when the backup was taken. etcd ignores it, and a restore does not copy it. */
-const ORIGIN_BUCKET = "keelson";
-
 /**
  * A second copy of the leases that includes the deadlines of key leases (leases granted by a put with a TTL). It is
  * written only if there are key leases. The "lease" bucket omits the deadlines, because etcd and earlier releases do
@@ -30,18 +28,6 @@ const DEADLINES_BUCKET = "leaseDeadlines";
 /** Upper bounds on the size of a row, for computing the file's size in advance. */
 const LEASE_ROW_BYTES_MAX = 48;
 const META_ROW_BYTES_MAX = 64;
-
-/** The cluster that wrote a backup, and its revision at that moment. */
-export interface BackupOrigin {
-  readonly clusterId: bigint;
-  readonly revision: number;
-}
-
-/** The time of a backup on the cluster's clock, which expires keys with a TTL, and as Unix time in ms. */
-export interface BackupTime {
-  readonly clusterMs: number;
-  readonly wallMs: number;
-}
 
 /** A file as a stream of chunks. */
 export interface Backup {
@@ -73,48 +59,6 @@ export function backupOf(
   });
   const buckets = bucketsOf(view, others, { hasDeadlines });
   return { totalBytes: pages * PAGE_BYTES, chunks: closing(view, writeBolt(buckets, { pages })) };
-}
-
-/** The bucket that records a backup's origin and time, in decimal digits. */
-export function originBucket({ clusterId, revision }: BackupOrigin, time: BackupTime | undefined): BucketRows {
-  const row = (name: string, value: bigint | number): Row => [bytesOf(name), bytesOf(`${value}`)];
-  const times = time === undefined ? [] : [row("timeOfCluster", time.clusterMs), row("timeOfWall", time.wallMs)];
-  return { name: ORIGIN_BUCKET, rows: [row("clusterId", clusterId), row("revision", revision), ...times] };
-}
-
-/**
- * Returns the time at which a backup was taken. Returns undefined if the backup has no expiring keys, or was written by
- * etcd or by a release before 0.4.0. Throws BoltError if the file is corrupt.
- */
-export function timeIn(file: BoltFile): BackupTime | undefined {
-  const rows = originRows(file);
-  const clusterMs = rows.get("timeOfCluster");
-  const wallMs = rows.get("timeOfWall");
-  if (clusterMs === undefined) return undefined;
-  const hasCurrentDeadlines = leaseBucketOf(file) === DEADLINES_BUCKET;
-  if (!hasCurrentDeadlines) return undefined;
-  // A number with up to 15 digits is a safe integer.
-  if (![clusterMs, wallMs].every((text) => /^\d{1,15}$/.test(text ?? "")))
-    throw new BoltError("its timestamp is corrupt");
-  return { clusterMs: Number(clusterMs), wallMs: Number(wallMs) };
-}
-
-function originRows(file: BoltFile): ReadonlyMap<string, string> {
-  return new Map([...file.rows(ORIGIN_BUCKET)].map(([key, value]) => [textOf(key), textOf(value)]));
-}
-
-/**
- * Returns the cluster and revision from which a backup was taken. Returns undefined if it was written by etcd or by a
- * release before 0.3.0. Throws BoltError if the file is corrupt.
- */
-export function originIn(read: ReadFile): BackupOrigin | undefined {
-  const rows = originRows(new BoltFile(read));
-  if (rows.size === 0) return undefined;
-  const clusterId = rows.get("clusterId") ?? "";
-  const revision = rows.get("revision") ?? "";
-  if (![clusterId, revision].every((text) => /^\d+$/.test(text)))
-    throw new BoltError("its source cluster id or revision is corrupt");
-  return { clusterId: BigInt(clusterId), revision: Number(revision) };
 }
 
 function* closing(view: EngineView, chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
@@ -151,13 +95,11 @@ function* withoutDeadlines(leases: Iterable<Row>): Generator<Row, void, undefine
 
 /**
  * Returns the name of the bucket to restore the leases from: DEADLINES_BUCKET if it exists and is current, otherwise
- * "lease". etcd keeps unknown buckets without updating them, so the deadlines are stale once etcd has used the file.
- * Such a file has etcd's applied index, "consistent_index".
+ * "lease".
  */
 function leaseBucketOf(file: BoltFile): string {
   const [firstDeadlineRow] = file.rows(DEADLINES_BUCKET);
-  const isFromEtcd = [...file.rows("meta")].some(([name]) => textOf(name) === "consistent_index");
-  return firstDeadlineRow === undefined || isFromEtcd ? "lease" : DEADLINES_BUCKET;
+  return firstDeadlineRow === undefined || isWrittenByEtcd(file) ? "lease" : DEADLINES_BUCKET;
 }
 
 /**
@@ -196,6 +138,13 @@ export function revisionIn(file: BoltFile): number {
   for (const [key, value] of file.rows("key")) revision = checkedRevision(key, value);
   for (const [, compacted] of compactionsIn(file)) revision = Math.max(revision, compacted);
   return revision;
+}
+
+/** Like `revisionIn`, but reads only the last key. */
+export function lastRevisionIn(file: BoltFile): number {
+  const lastKey = file.lastKey("key");
+  const compacted = Array.from(compactionsIn(file), ([, revision]) => revision);
+  return Math.max(1, lastKey === undefined ? 0 : revisionOf(lastKey).main, ...compacted);
 }
 
 /** Yields the finished and the scheduled compaction revision, if the file has them. */

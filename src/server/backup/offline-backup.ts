@@ -2,14 +2,19 @@
 
 import { messageOf, runAllSteps } from "../../base/index.ts";
 import { type EngineDirectory, systemClock } from "../../db/adapters/index.ts";
-import { AuthState, authBucketsOf } from "../../db/auth/index.ts";
 import { backupTimeOf, notedClock, offlineReplica, replayLog } from "../../db/member/index.ts";
 import type { Backup, BackupTime, Store } from "../../db/mvcc/index.ts";
-import { openingIntact, type Replica, withAllCommitted } from "../../db/replica/index.ts";
+import { backupOfStore, openingIntact, type Replica, withAllCommitted } from "../../db/replica/index.ts";
 import { CorruptionError } from "../../db/wal/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
-import { dataLayout, lockDataForReading, type MemberIdentity, readIdentity } from "../identity/index.ts";
+import {
+  backupClusterOf,
+  dataLayout,
+  lockDataForReading,
+  type MemberIdentity,
+  readIdentity,
+} from "../identity/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
 import { startError } from "../storage/errors.ts";
 import { readLog, readNotes, readStores } from "../storage/read-only-files.ts";
@@ -26,6 +31,8 @@ export interface OfflineBackup extends Backup {
   readonly index: number;
   /** Set if the log could not be read. The backup then lacks about the last second of writes. */
   readonly logError: string | undefined;
+  /** Whether the cause of `logError` is that there is no log, which suggests a wrong or missing --wal-dir. */
+  readonly isLogMissing: boolean;
   /** Defined if an entry of the log can't be applied. The backup has everything before it. */
   readonly unapplied: UnappliedEntries | undefined;
 }
@@ -72,15 +79,19 @@ async function readBackup<Result>(
     await using attempt = new AsyncDisposableStack();
     const log = readLog(layout, identity);
     const engines = attempt.adopt(readStores(layout, identity), (opened) => opened.close());
-    if ("error" in log)
-      return await use({ ...backupOf(newestStore(engines), identity, time), term: 0, logError: log.error, unapplied });
+    if ("error" in log) {
+      const backup = backupOf(newestStore(engines), identity, time);
+      return await use({ ...backup, term: 0, logError: log.error, isLogMissing: log.isMissing, unapplied });
+    }
     const entries = log.recovered.entries.filter(({ index }) => unapplied === undefined || index < unapplied.from);
     const recovered = withAllCommitted({ ...log.recovered, entries });
     const replica = offlineReplica({ ...config, memory: memoryBudget() }, { ...identity, ...log, recovered, engines });
     const failed = tryReplay(replica);
     const term = entries.at(-1)?.term ?? recovered.snapshot?.lastIncludedTerm ?? 0;
-    if (failed === undefined)
-      return await use({ ...backupOf(replica.watchable.store, identity, time), term, logError: undefined, unapplied });
+    if (failed === undefined) {
+      const backup = backupOf(replica.watchable.store, identity, time);
+      return await use({ ...backup, term, logError: undefined, isLogMissing: false, unapplied });
+    }
     unapplied = { ...failed, to: unapplied?.to ?? failed.to };
   }
 }
@@ -103,10 +114,10 @@ function tryReplay(replica: Replica): UnappliedEntries | undefined {
 
 function backupOf(
   store: Store,
-  { clusterId }: MemberIdentity,
+  identity: MemberIdentity,
   time: BackupTime | undefined,
-): Omit<OfflineBackup, "term" | "logError" | "unapplied"> {
-  const backup = store.backup(authBucketsOf(new AuthState(store)), clusterId, time);
+): Omit<OfflineBackup, "term" | "logError" | "isLogMissing" | "unapplied"> {
+  const backup = backupOfStore(store, backupClusterOf(identity), time);
   return { ...backup, revision: store.revision, keys: store.liveKeys, index: store.appliedIndex };
 }
 

@@ -3,6 +3,7 @@
 export { awaitUnlocked, lockData, lockDataForReading } from "./data-lock.ts";
 export { DirectoryChangedError, watchDirectories } from "./directory-watch.ts";
 export {
+  backupClusterOf,
   backupHash,
   type ClusterOrigin,
   clusterOriginOf,

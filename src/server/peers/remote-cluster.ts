@@ -55,6 +55,7 @@ const mover = z.object({ id: decimalId, moveId: decimalId, from: z.array(z.strin
 const schema = z.object({
   clusterId: decimalId,
   backup: backupHash.optional(),
+  restoredHistory: decimalId.optional(),
   restoreToken: z.string().optional(),
   epoch: decimalId.optional(),
   relocation: z.array(mover).optional(),

@@ -15,13 +15,13 @@ interface OpenedLog {
 export function readLog(
   { wal: directory }: DataLayout,
   identity: MemberIdentity,
-): OpenedLog | { readonly error: string } {
-  if (!existsSync(directory)) return { error: `${directory} does not exist` };
+): OpenedLog | { readonly error: string; readonly isMissing: boolean } {
+  if (!existsSync(directory)) return { error: `${directory} does not exist`, isMissing: true };
   try {
     const { wal, recovered } = Wal.open(new NodeDisk(directory), { identity, nonce: 0 });
-    return recovered.created ? { error: `${directory} holds no log` } : { wal, recovered };
+    return recovered.created ? { error: `${directory} holds no log`, isMissing: true } : { wal, recovered };
   } catch (error) {
-    if (error instanceof CorruptionError) return { error: error.damage };
+    if (error instanceof CorruptionError) return { error: error.damage, isMissing: false };
     throw error;
   }
 }

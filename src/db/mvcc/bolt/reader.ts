@@ -72,15 +72,27 @@ export class BoltFile {
 
   /** Like `rows`, for a caller that reads values again later instead of keeping them in memory. */
   *locatedRows(bucket: string): Generator<LocatedRow, void, undefined> {
+    const root = this.rootOf(bucket);
+    if (root !== undefined) yield* this.elements(root, 0);
+  }
+
+  /** The highest key of a bucket, if it has any. */
+  lastKey(bucket: string): Uint8Array | undefined {
+    const root = this.rootOf(bucket);
+    const [last] = root === undefined ? [] : this.elements(root, 0, "descending");
+    return last?.key;
+  }
+
+  private rootOf(bucket: string): Page | undefined {
     const name = bytesOf(bucket);
     for (const { flags, key, value, valueOffset } of this.elements(this.page(this.meta.root), 0)) {
       if ((flags & IS_BUCKET) === 0 || compareBytes(key, name) !== 0) continue;
       const root = numberAt(value, 0);
       // Root page 0 marks an inline bucket, whose only leaf follows the bucket header in the value.
       const inline = { bytes: value.subarray(BUCKET_BYTES), offset: valueOffset + BUCKET_BYTES };
-      yield* this.elements(root === 0 ? inline : this.page(root), 0);
-      return;
+      return root === 0 ? inline : this.page(root);
     }
+    return undefined;
   }
 
   /** Reads a page with its overflow pages. */
@@ -94,7 +106,11 @@ export class BoltFile {
   }
 
   /** Yields the leaf elements of the subtree at `page`, in key order. */
-  private *elements(page: Page, depth: number): Generator<Element, void, undefined> {
+  private *elements(
+    page: Page,
+    depth: number,
+    order: "ascending" | "descending" = "ascending",
+  ): Generator<Element, void, undefined> {
     const { bytes } = page;
     if (bytes.length < PAGE_HEAD_BYTES || depth > DEPTH_MAX) throw new BoltError("the page tree is corrupt");
     const fields = viewOf(bytes);
@@ -103,10 +119,10 @@ export class BoltFile {
     if (pageType !== LEAF && pageType !== BRANCH)
       throw new BoltError(`a tree page has the unexpected type ${pageType}`);
     for (let index = 0; index < count; index++) {
-      const at = PAGE_HEAD_BYTES + index * ELEMENT_BYTES;
+      const at = PAGE_HEAD_BYTES + (order === "ascending" ? index : count - 1 - index) * ELEMENT_BYTES;
       if (at + ELEMENT_BYTES > bytes.length) throw new BoltError("a page is truncated");
       if (pageType === LEAF) yield leafElement(page, at);
-      else yield* this.elements(this.page(numberAt(bytes, at + 8)), depth + 1);
+      else yield* this.elements(this.page(numberAt(bytes, at + 8)), depth + 1, order);
     }
   }
 }
