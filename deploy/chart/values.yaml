@@ -54,7 +54,10 @@ resources:
 
 # The Service that clients connect to.
 service:
+  # NodePort and LoadBalancer require auth.users or clients.requireCertificate, unless you set allowUnauthenticated.
   type: ClusterIP
+  # Set this only if something else restricts access, such as a firewall, or users that you manage outside the chart.
+  allowUnauthenticated: false
   port: 2379
   # With 0, Kubernetes chooses the port.
   nodePort: 0
@@ -99,7 +102,7 @@ auth:
 backup:
   enabled: true
   schedule: "0 */6 * * *"
-  # The number of backups to keep. If the volume has backups of other cluster IDs, the newest backup of each is also kept.
+  # The number of backups to keep. If the volume has backups of other clusters, the newest backup of each is also kept.
   keep: 28
   # A PVC that you manage. If empty, the chart creates a PVC, which `helm uninstall` leaves in place.
   existingClaim: ""
@@ -118,9 +121,10 @@ restore:
   # For a running cluster with TLS: a secret with ca.crt, and with tls.crt and tls.key if it asks for a client certificate.
   tlsSecret: ""
   # Instead of `from`: a file on the backup volume, or `latest`.
+  # `latest` fails if the newest backup may be that of an empty replacement cluster. The Job's log then names the files.
   file: ""
-  # A value above 0 raises the revision by this much and compacts the history, for clients that cache revisions.
-  # auto means 1000000000 when restoring from a running cluster, whose watchers would otherwise miss events, and 0 for a file.
+  # Raises the revision by this much and compacts the history, so that watchers miss no events and fencing tokens keep rising.
+  # auto means 1000000000. Use a larger value when you restore a backup again. 0 keeps the revision and the history.
   bumpRevision: auto
 
 # For backup.copyTo, and for a file in restore.from.

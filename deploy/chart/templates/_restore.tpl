@@ -13,15 +13,15 @@
 {{/*
 The amount by which a restore increases the revision, or 0.
 
-A running source cluster keeps creating revisions after the backup, even without writers, because leases expire. The new
-cluster would reuse those revision numbers, so resumed watchers would miss events. A billion revisions cover more than a
-day at 10,000 writes per second.
+The source cluster has usually created revisions after the backup, even without writers, because leases expire. If the
+new cluster reused those revision numbers, resumed watchers would miss events, and fencing tokens would fall.
 */}}
 {{- define "keelson.bumpRevision" -}}
-{{- if eq (toString .Values.restore.bumpRevision) "auto" -}}
-  {{- empty (include "keelson.isSourceRunning" .) | ternary 0 1000000000 -}}
+{{- $value := .Values.restore.bumpRevision -}}
+{{- if or (kindIs "invalid" $value) (eq (toString $value) "auto") -}}
+  {{- empty (include "keelson.restoreSource" .) | ternary 0 1000000000 -}}
 {{- else -}}
-  {{- int64 .Values.restore.bumpRevision -}}
+  {{- int64 $value -}}
 {{- end -}}
 {{- end -}}
 

@@ -54,7 +54,8 @@ behind the same Service.
 {{- $args = concat $args (list (printf "--initial-cluster=%s=%s" $pod $url) (printf "--initial-advertise-peer-urls=%s" $url)) -}}
 {{- /* Each restore gets a unique cluster ID, even when the same file is restored twice. */ -}}
 {{- $args = append $args (printf "--initial-cluster-token=%s" uuidv4) -}}
-{{- with $bump }}{{ $args = concat $args (list (printf "--bump-revision=%d" .) "--mark-compacted") }}{{ end -}}
+{{- $args = append $args (printf "--bump-revision=%d" $bump) -}}
+{{- if $bump }}{{ $args = append $args "--mark-compacted" }}{{ end -}}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

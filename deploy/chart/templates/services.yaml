@@ -4,6 +4,10 @@ appProtocol stops a service mesh from parsing the traffic, because its retries a
 terminate watches.
 */ -}}
 {{- $service := .Values.service | default dict -}}
+{{- $hasCredentials := or .Values.auth.users .Values.clients.requireCertificate -}}
+{{- if and (has $service.type (list "NodePort" "LoadBalancer")) (not $hasCredentials) (not $service.allowUnauthenticated) -}}
+  {{- fail (printf "service.type=%s would let clients outside Kubernetes read and write all keys without credentials. Set auth.users or clients.requireCertificate. If something else restricts access, set service.allowUnauthenticated=true" $service.type) -}}
+{{- end -}}
 {{- $metadata := include "keelson.metadata" (list . "") | fromYaml -}}
 {{- $_ := merge $metadata.labels ($service.labels | default dict) -}}
 {{- with $service.annotations }}{{ $_ := set $metadata "annotations" . }}{{ end -}}

@@ -7,6 +7,7 @@
 // - A rolling update of a flag, a pod eviction, a lost volume, and larger volume claims.
 // - A scheduled backup and restore, backups in SeaweedFS's S3 server, and recovery from one surviving member after the
 //   loss of quorum.
+// - The loss of all volumes, after which `restore.file=latest` must fail, and the revisions after a restore.
 // - Upgrades from the 0.2.0 chart and binaries, including upgrades in which the chart is an aliased dependency of
 //   another chart.
 // - A copy of a Helm release in another namespace, and an installation over existing volume claims.
@@ -26,6 +27,7 @@ import { defaults } from "./defaults.ts";
 import { installs } from "./installs.ts";
 import { type Kubernetes, Namespace, type Scenario, skipWithoutKubernetes, startKubernetes } from "./kubernetes.ts";
 import { lifeCycle } from "./life-cycle.ts";
+import { lostVolumes } from "./lost-volumes.ts";
 import { enterOwnNetwork } from "./node/network.ts";
 import { offCluster } from "./off-cluster.ts";
 import { secured } from "./secured.ts";
@@ -37,6 +39,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   secured,
   "off-cluster": offCluster,
   installs,
+  "lost-volumes": lostVolumes,
   defaults,
   campaign,
 };
