@@ -207,7 +207,10 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
       stat -c '%n %a' *`);
     assert.equal(listing.match(/\.db 600$/gm)?.length, 168);
     assert.match(listing, /^\D*1802/);
-    assert.match(await a.machine.run("keelson snapshot restore /var/backups/keelson"), /: 2 keys, revision 3\n$/);
+    assert.match(
+      await a.machine.run("keelson snapshot restore /var/backups/keelson"),
+      /: 2 keys, revision 1000000003\n$/,
+    );
   });
 
   // production.e2e.test.ts follows this section, with TLS and authentication.
@@ -306,9 +309,8 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
       const recovery = new Section("backup", "Recover without a majority");
       await a.paste(recovery.next());
       a.copyTo([b, c], "survivor.db");
-      const flags = /adding `(--.*?)`/.exec(recovery.text)?.[1] ?? "";
       const restore = new Section("backup", "Restore").next();
-      await pasteOnAll(hosts, { ...restore, text: restore.text.replace("backup.db", `survivor.db ${flags}`) });
+      await pasteOnAll(hosts, { ...restore, text: restore.text.replace("backup.db", "survivor.db") });
       await startAll(hosts);
       await assertCluster(hosts);
       await watcher.assertCompacted();
