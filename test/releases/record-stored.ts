@@ -128,7 +128,10 @@ async function recordMembers(place: Place, version: number): Promise<Pick<Answer
   const signed = hasAuth ? await signIn(alone, "reader") : undefined;
   const user = hasAuth ? [`--user=root:${PASSWORDS.root}`] : [];
   keelson(["snapshot", "save", "backup.db", `--endpoints=${alone.clientUrl}`, ...user], place);
-  keelson(["snapshot", "restore", "backup.db", "--data-dir=restored", ...identityFlags("first")], place);
+  keelson(
+    ["snapshot", "restore", "backup.db", "--bump-revision=0", "--data-dir=restored", ...identityFlags("first")],
+    place,
+  );
   await alone.kill();
   cpSync(path.join(directory, "first"), path.join(directory, "alone"), { recursive: true });
 

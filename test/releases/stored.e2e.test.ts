@@ -8,6 +8,7 @@ import { describe, type TestContext, test } from "node:test";
 import { Client } from "../../src/client/index.ts";
 import { StateFile } from "../../src/course/replica/state-file.ts";
 import { NODE_FILES } from "../../src/db/adapters/files/index.ts";
+import { REVISION_BUMP } from "../../src/db/replica/index.ts";
 import { open } from "../../src/embedded/index.ts";
 import { dataLayout, readIdentity, recentRepairs } from "../../src/server/identity/index.ts";
 import { fetchText } from "../support/cluster/auto-cluster.ts";
@@ -51,6 +52,22 @@ async function assertAnswers(member: MemberProcess, exchanges: readonly Exchange
   }
 }
 
+/** Like `assertAnswers`, after a recovery that has raised the revision and discarded the history. */
+async function assertCurrentAnswers(
+  member: MemberProcess,
+  exchanges: readonly Exchange[],
+  token?: string,
+): Promise<void> {
+  for (const { path: route, request, response } of exchanges) {
+    const { revision: readAt, ...latest } = Object(request);
+    const { revision, ...fields } = Object(response);
+    const needsHistory = route === "maintenance/hashkv" || Number(readAt) < Number(revision);
+    if (needsHistory) continue;
+    const raised = { ...fields, revision: `${Number(revision) + REVISION_BUMP}` };
+    await assertAnswers(member, [{ path: route, request: latest, response: raised }], token);
+  }
+}
+
 /** Asserts that the token has the permissions of the user `reader`, and no others. */
 async function assertReader(member: MemberProcess, token: string): Promise<void> {
   assert.equal((await post(member, READ, token))["count"], "1");
@@ -86,11 +103,11 @@ for (const release of RELEASES) {
     };
 
     /** Asserts that the converted store has all data and passwords, and that a new write survives a crash. */
-    const assertIntact = async (member: MemberProcess): Promise<void> => {
+    const assertIntact = async (member: MemberProcess, assertStore = assertAnswers): Promise<void> => {
       await member.ready();
       await converted(member);
       const root = tokens && (await signIn(member, "root"));
-      await assertAnswers(member, store, root);
+      await assertStore(member, store, root);
       if (tokens !== undefined) await assertReader(member, await signIn(member, "reader"));
       const { revision } = await post(member, WRITE, root);
       await member.kill();
@@ -121,8 +138,11 @@ for (const release of RELEASES) {
       await member.kill();
       member.addFlags("--force-new-cluster");
       member.start();
-      await assertIntact(member);
+      await assertIntact(member, assertCurrentAnswers);
       if (tokens !== undefined) await assertReader(member, tokens.jwt);
+      const [backup = ""] = globSync(path.join(member.dataDir, "before-force-*.db"));
+      run("snapshot", "restore", backup, "--bump-revision=0", "--data-dir=before-force", ...identityFlags("first"));
+      await assertIntact(await start(t, "before-force", identityFlags("first")));
     });
 
     test("a data directory restored by the release opens with all its data", async (t) => {
@@ -130,7 +150,7 @@ for (const release of RELEASES) {
     });
 
     test("a backup saved by the release is restored with all its data", async (t) => {
-      run("snapshot", "restore", "backup.db", "--data-dir=from-backup", ...identityFlags("first"));
+      run("snapshot", "restore", "backup.db", "--bump-revision=0", "--data-dir=from-backup", ...identityFlags("first"));
       await assertIntact(await start(t, "from-backup", identityFlags("first")));
     });
 
@@ -196,7 +216,7 @@ for (const release of RELEASES) {
         member.addFlags("--force-new-cluster");
         member.start();
         await member.ready();
-        assert.deepEqual(await post(member, READ_ALL), keys.forked);
+        await assertCurrentAnswers(member, [{ ...READ_ALL, response: keys.forked }]);
       });
 
       test("a repaired member remembers its former ids, and its repair counts for one day", () => {
@@ -213,7 +233,7 @@ for (const release of RELEASES) {
         assert.deepEqual(copies(), [...kept, `member.removed-${formerIds.removed}`].sort());
         const member = await start(t, "repaired", [...flags, "--force-new-cluster", "--max-moved-aside=0"]);
         await member.ready();
-        assert.deepEqual(await post(member, READ_ALL), keys.repaired);
+        await assertCurrentAnswers(member, [{ ...READ_ALL, response: keys.repaired }]);
         await eventually("only the removed member's copy is deleted", () => assert.deepEqual(copies(), kept));
       });
     }

@@ -124,7 +124,7 @@ async function restore(
   { file, member }: { readonly file: string; readonly member: MemberProcess },
 ): Promise<void> {
   if (product === "keelson") {
-    const { status, stderr } = await runKeelson(["snapshot", "restore", file, ...member.flags]);
+    const { status, stderr } = await runKeelson(["snapshot", "restore", file, "--bump-revision=0", ...member.flags]);
     assert.equal(status, 0, stderr);
     return;
   }

@@ -8,7 +8,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import { runKeelson } from "../../support/run-program.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
-test("a restored cluster has the backup's keys and revision, and accepts writes", async () => {
+test("a restored cluster has the backup's keys and a higher revision, and accepts writes", async () => {
   const directory = temporaryDirectory();
   const file = path.join(directory, "backup.db");
   const old = await Cluster.start({ product: "keelson" });
@@ -16,7 +16,7 @@ test("a restored cluster has the backup's keys and revision, and accepts writes"
   try {
     await using client = new Client({ endpoints: [old.endpoints] });
     for (let at = 0; at < 50; at++) await client.put(`key${at}`, "x".repeat(1000));
-    revision = (await client.delete("key0")).header.revision;
+    revision = (await client.delete("key0")).header.revision + 1_000_000_000;
     const saved = await runKeelson(["snapshot", "save", file, `--endpoints=${old.endpoints}`]);
     assert.equal(saved.status, 0, saved.stderr);
   } finally {

@@ -71,7 +71,14 @@ async function restoredState(file: string): ReturnType<typeof readState> {
   await using cluster = await Cluster.create({ product: "keelson" });
   const { name, dataDir, peerUrl } = cluster.member(0);
   const flags = [`--name=${name}`, `--initial-cluster=${name}=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`];
-  const { status, stdout, stderr } = await runKeelson(["snapshot", "restore", file, `--data-dir=${dataDir}`, ...flags]);
+  const { status, stdout, stderr } = await runKeelson([
+    "snapshot",
+    "restore",
+    file,
+    "--bump-revision=0",
+    `--data-dir=${dataDir}`,
+    ...flags,
+  ]);
   assert.equal(status, 0, stderr);
   await cluster.startMembers();
   await using client = new Client({ endpoints: [cluster.endpoints], ...TIMEOUTS });
