@@ -16,6 +16,7 @@ import { decideStart, type FormerSelf, type StartDecision } from "./decision.ts"
 import { isSameEpoch } from "./epoch.ts";
 import { type Peer, sharesUrl } from "./peer.ts";
 import type { EmptyReport, MovedReport, PeerReport } from "./reports.ts";
+import type { ClusterClaim } from "./split.ts";
 
 /** The pause between two rounds. */
 export const ROUND_INTERVAL_MS = 100;
@@ -58,6 +59,8 @@ export interface Announcement extends Peer {
   readonly peerClusterId?: bigint | undefined;
   /** The peer URLs that the sender's cluster has moved away from, and that none of its members uses now. */
   readonly leftUrls?: readonly string[] | undefined;
+  /** Lets a recipient that already has a cluster find out whether it has split from the sender's. */
+  readonly claim?: ClusterClaim | undefined;
 }
 
 /** In each round, poll all `peers`, wait for every response or timeout, and call `decide`. Rounds must not overlap. */

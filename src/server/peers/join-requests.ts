@@ -1,8 +1,10 @@
-// The POST requests of --initial-cluster-state=auto on the peer port. docs/internals/peer-protocol.md lists them.
+// The POST requests on the peer port: announcements, and the requests of --initial-cluster-state=auto.
+// docs/internals/peer-protocol.md lists them.
 import * as z from "zod";
 import { printable } from "../../base/index.ts";
 import { peerAddressOf } from "../../db/adapters/peers/index.ts";
 import type { Announcement, JoinOutcome, JoinRequest, Peer } from "../../db/join/index.ts";
+import { backupHash } from "../identity/index.ts";
 import { type PeerAccess, requestPeer } from "./peer-request.ts";
 import { decimalId, memberList, parseJson, toWireJson } from "./remote-cluster.ts";
 
@@ -30,11 +32,23 @@ const requestSchema = peerSchema.extend({
   wasRemoved: z.boolean().optional(),
   onlyLeaves: z.boolean().optional(),
 });
+const claimSchema = z.object({
+  clusterId: decimalId,
+  epoch: decimalId.optional(),
+  historyId: decimalId.optional(),
+  backup: backupHash.optional(),
+  restoredFrom: decimalId.optional(),
+  memberId: decimalId,
+  isSoleVoter: z.boolean(),
+  hasLeader: z.boolean(),
+  recipientId: decimalId.optional(),
+});
 const announcementSchema = peerSchema.extend({
   to: z.string().optional(),
   leftUrls: z.array(z.string()).optional(),
   tokens: z.array(z.string()).optional(),
   peerClusterId: decimalId.optional(),
+  claim: claimSchema.optional(),
 });
 const noticeSchema = z.object({
   peerClusterId: decimalId,

@@ -45,18 +45,27 @@ function runningReport(self: LocalMember, { replica }: PeerListener): RemoteMemb
     ...clusterOriginOf(identity),
     isBlank: replica.term <= initialTerm,
     members,
+    historyId: replica.historyId,
     hashes: replica.stateHashes(),
     isLeader: replica.role === "leader",
     voters: replica.voters(),
     servesJoin: self.isAuto,
-    // A member that doesn't list itself is still replaying the log from before it joined, so `members` is outdated.
-    hasLeader: reachesLeader(self) && members.some(({ id }) => id === memberId),
+    hasLeader: hasCurrentLeader(self),
     runningVoters: runningVoters(self),
     appliedIndex: replica.appliedIndex,
     tokens: tokensOf(self),
   };
   if (corruptAlarms.length === 0) return report;
   return { ...report, corrupt: corruptAlarms.map((alarm) => alarm.memberId) };
+}
+
+/**
+ * Whether the member is connected to its leader, and lists itself. One that doesn't is still replaying the log from
+ * before it joined, so its member list is outdated.
+ */
+export function hasCurrentLeader(self: LocalMember): boolean {
+  const members = self.listener?.replica.members() ?? [];
+  return reachesLeader(self) && members.some(({ id }) => id === self.identity.memberId);
 }
 
 /** Whether the member is connected to its leader. Knowing a leader isn't enough: a learner never forgets a dead one. */

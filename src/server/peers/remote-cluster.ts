@@ -17,6 +17,8 @@ export interface RemoteMember extends ClusterOrigin {
   readonly memberId?: bigint | undefined;
   /** Whether the member is blank: it has cast no vote, and has no log entry. */
   readonly isBlank?: boolean | undefined;
+  /** See db/replica/cluster/history-id.ts. */
+  readonly historyId?: bigint | undefined;
   /** Hashes of its data, to compare with those of other members. */
   readonly hashes?: readonly StateHash[] | undefined;
   /** These three are absent before cluster version 4. See IdentifiedReport. */
@@ -57,6 +59,8 @@ const schema = z.object({
   backup: backupHash.optional(),
   restoredHistory: decimalId.optional(),
   restoreToken: z.string().optional(),
+  restoredFrom: decimalId.optional(),
+  historyId: decimalId.optional(),
   epoch: decimalId.optional(),
   relocation: z.array(mover).optional(),
   compactsUnderPressure: z.literal(true).optional(),

@@ -12,15 +12,18 @@ export const MOVED_WITHOUT_AUTO =
 export function beginMove(
   { initialAdvertisePeerUrls: to }: StartConfig,
   record: MemberRecord,
-  { recorded, runtime }: { readonly recorded: RecordedMembership; readonly runtime: Runtime },
+  {
+    recorded,
+    runtime,
+  }: { readonly recorded: Omit<RecordedMembership, "removedIds" | "historyId">; readonly runtime: Runtime },
 ): MovedReport {
   const { clusterId, epoch, memberId: id } = record.identity;
   const moveId = record.identity.moveId ?? randomId64(runtime);
   record.moved(moveId);
-  const { members, ...votersAndLogPosition } = recorded;
+  const { members, voters, lastTerm, lastIndex, commitIndex } = recorded;
   // The old URLs are unknown if the member has only just joined, so that its own log doesn't list it yet.
   const from = members.find((member) => member.id === id)?.peerUrls ?? [];
-  return { type: "moved", clusterId, epoch, mover: { id, moveId, from, to }, ...votersAndLogPosition };
+  return { type: "moved", clusterId, epoch, mover: { id, moveId, from, to }, voters, lastTerm, lastIndex, commitIndex };
 }
 
 /**
