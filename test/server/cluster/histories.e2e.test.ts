@@ -1,0 +1,167 @@
+// A majority loses or rolls back its disks. The member with the only copy of the data must keep it.
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { checkOut, LAST_RELEASE, skipWithout } from "../../releases/releases.ts";
+import {
+  addMember,
+  hasConflictMetric,
+  membersOfThree,
+  restore,
+  saveBackup,
+  snapshotVolume,
+  stopAll,
+} from "../../support/cluster/accidents.ts";
+import { clientOf, createAuto, read, wipe, write } from "../../support/cluster/auto-cluster.ts";
+import { Cluster } from "../../support/cluster/cluster.ts";
+import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { eventually } from "../../support/eventually.ts";
+
+const THREE = { product: "keelson", size: 3, flags: ["--snapshot-count=50"] } as const;
+/** More than the entries that a leader keeps after a snapshot, so that a member that lacks them receives a snapshot. */
+const MANY_WRITES = 6000;
+
+async function writeMany(member: MemberProcess): Promise<void> {
+  await using client = clientOf(member, { requestTimeoutMs: 60_000 });
+  for (let written = 0; written < MANY_WRITES; written += 200)
+    await Promise.all(Array.from({ length: 200 }, () => client.put("busy", "")));
+}
+
+/** Writes a key that every member then has. */
+async function writePrecious({ members }: Cluster): Promise<void> {
+  await write(members[0] ?? assert.fail(), "precious");
+  for (const member of members) assert.equal(await read(member, "precious"), "1");
+}
+
+async function assertKeptApart(survivor: MemberProcess, other: MemberProcess): Promise<void> {
+  for (const member of [survivor, other]) {
+    await member.logs(/cannot connect to peer .+ but another history/);
+    await member.logs(/both keep their data/);
+  }
+  await write(other, "later");
+  await using client = clientOf(survivor);
+  const values = ["precious", "later"].map(async (key) => (await client.getKey(key, { serializable: true }))?.text);
+  assert.deepEqual(await Promise.all(values), ["1", undefined]);
+  assert.doesNotMatch(survivor.log + other.log, /has diverged|CORRUPT/);
+}
+
+/** Compares the hashes of the whole replicated state, which include the history ID. */
+async function assertEqualHashes(members: readonly MemberProcess[]): Promise<void> {
+  const hashOf = async ({ clientUrl }: MemberProcess): Promise<unknown> => {
+    const response = await fetch(`${clientUrl}/v3/maintenance/hash`, { method: "POST", body: "{}" });
+    return Object(await response.json()).hash ?? assert.fail("no hash");
+  };
+  await eventually("the hashes are equal", async () => new Set(await Promise.all(members.map(hashOf))).size === 1);
+}
+
+describe("two histories", { concurrency: 2 }, () => {
+  for (const secure of [false, true]) {
+    test(`two members restart with empty disks while the third is down${secure ? ", with TLS" : ""}`, async () => {
+      await using cluster = await Cluster.start({ ...THREE, secure });
+      const [a, b, c] = membersOfThree(cluster);
+      await writePrecious(cluster);
+      await stopAll(cluster.members, "kill");
+      await Promise.all([b, c].map(wipe));
+      await cluster.startMembers([b, c]);
+      await writeMany(b);
+      a.start();
+      await assertKeptApart(a, b);
+    });
+  }
+
+  test("a survivor that never restarted keeps its data, alerts, and resumes when the disks are back", async () => {
+    await using cluster = await Cluster.start(THREE);
+    const [a, b, c] = membersOfThree(cluster);
+    await writePrecious(cluster);
+    a.signal("SIGSTOP");
+    await stopAll([b, c], "kill");
+    const mounts = [b, c].map(snapshotVolume);
+    await Promise.all([b, c].map(wipe));
+    await cluster.startMembers([b, c]);
+    await writeMany(b);
+    a.signal("SIGCONT");
+    await assertKeptApart(a, b);
+    assert.deepEqual(await Promise.all([a, b].map(hasConflictMetric)), [true, true]);
+
+    await stopAll([b, c]);
+    for (const mount of mounts) mount();
+    await cluster.startMembers([b, c]);
+    await a.ready();
+    assert.equal(await read(a, "precious"), "1");
+  });
+
+  test("in auto mode, a survivor is not repaired after the others were restored from the same backup again", async () => {
+    await using source = await Cluster.start({ product: "keelson" });
+    const backup = await saveBackup(source.member(0));
+    await using cluster = await createAuto({ flags: [...THREE.flags, "--first-election-wait=0"] });
+    const [a, b, c] = membersOfThree(cluster);
+    for (const member of cluster.members) await restore(member, backup, cluster.members);
+    await cluster.startMembers();
+    await writePrecious(cluster);
+    await stopAll(cluster.members);
+    for (const member of [b, c]) await restore(member, backup, cluster.members);
+    await cluster.startMembers([b, c]);
+    await writeMany(b);
+    a.start();
+    await assertKeptApart(a, b);
+  });
+
+  test("after a full restart, members with older volumes wait for the member with the newest", async () => {
+    await using cluster = await Cluster.start({ ...THREE, flags: ["--first-election-wait=300000"] });
+    const [a, b, c] = membersOfThree(cluster);
+    await stopAll(cluster.members);
+    const rollBacks = [a, b].map(snapshotVolume);
+    await cluster.startMembers();
+    await writePrecious(cluster);
+    await stopAll(cluster.members, "kill");
+    for (const rollBack of rollBacks) rollBack();
+    const logged = [a, b].map(({ log }) => log.length);
+    for (const member of [a, b]) member.start();
+    await eventually("they wait", () => [a, b].some(({ log }, at) => log.includes("delays the election", logged[at])));
+    await cluster.startMembers([c]);
+    assert.equal(await read(c, "precious"), "1");
+  });
+
+  const skip = skipWithout(LAST_RELEASE);
+  test("the last release stores the history ID, passes it on, and keeps it during a rollback", { skip }, async () => {
+    const old = checkOut(LAST_RELEASE);
+    const flags = [...THREE.flags, "--first-election-wait=0"];
+    await using cluster = await Cluster.start({ ...THREE, flags, checkout: old });
+    const [a, b, c] = membersOfThree(cluster);
+    const switchTo = async (checkout: string | undefined, members: readonly MemberProcess[]): Promise<void> => {
+      for (const member of members) {
+        await member.stop();
+        member.checkout = checkout;
+        member.start();
+        await member.ready();
+      }
+    };
+    // Member c misses the entry with the ID, and receives it in a snapshot.
+    await c.stop();
+    await switchTo(undefined, [a, b]);
+    await writeMany(a);
+    await switchTo(undefined, [a, b]);
+    await switchTo(old, [c]);
+    await c.logs("installed a snapshot");
+    const d = await cluster.createJoiner("m4");
+    d.checkout = old;
+    await addMember(cluster.members, d);
+    await assertEqualHashes([a, b, c, d]);
+
+    await switchTo(old, [a, b]);
+    await using client = clientOf(a);
+    const members = await client.cluster.members();
+    assert.deepEqual(members.map(({ name }) => name).sort(), ["m1", "m2", "m3", "m4"]);
+    d.reportsExit = false;
+    await eventually("the removal", () => client.cluster.remove(members.find(({ name }) => name === "m4")?.id ?? 0n));
+    await writePrecious(cluster);
+    await assertEqualHashes(cluster.members);
+
+    // The ID is still there: member c is protected, although no upgraded leader has reached it since the rollback.
+    await stopAll([...cluster.members, d]);
+    await Promise.all([a, b].map(wipe));
+    for (const member of cluster.members) member.checkout = undefined;
+    await cluster.startMembers([a, b]);
+    c.start();
+    await assertKeptApart(c, a);
+  });
+});
