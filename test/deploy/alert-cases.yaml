@@ -422,7 +422,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, instance: b, severity: critical }
             exp_annotations:
-              summary: "b is not ready because another cluster lists it as a member."
+              summary: "b is in conflict with a second cluster."
 
   - name: KeelsonMemberRepaired fires while a member has recent corruption repairs
     interval: 1m
