@@ -1,12 +1,14 @@
 // The peer port of a member, before and after the member has started.
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { type TestContext, test } from "node:test";
 import { start } from "../../../test/db/adapters/transports.ts";
 import { freePorts } from "../../../test/support/cluster/ports.ts";
 import { eventually } from "../../../test/support/eventually.ts";
 import { ClusterSecret, TCP_SOCKETS } from "../../db/adapters/index.ts";
 import { NODE_RUNTIME } from "../../db/adapters/peers/index.ts";
-import { type Announcement, peerClusterId } from "../../db/join/index.ts";
+import { type Announcement, type Peer, peerClusterId } from "../../db/join/index.ts";
 import type { PeerListener } from "../../db/member/index.ts";
 import { loadConfig } from "../config/server-config.ts";
 import type { MemberIdentity } from "../identity/index.ts";
@@ -26,12 +28,17 @@ const IDENTITY: MemberIdentity = {
   removed: false,
 };
 
-async function listen(t: TestContext, state: "auto" | "new", announced: (announcement: Announcement) => void = ignore) {
+async function listen(
+  t: TestContext,
+  state: "auto" | "new",
+  announced: (announcement: Announcement) => void = ignore,
+  otherSeeds: readonly Peer[] = [],
+) {
   const url = `http://127.0.0.1:${(await freePorts(1))[0]}`;
   const urls = [`--listen-peer-urls=${url}`, `--initial-advertise-peer-urls=${url}`, `--initial-cluster=a=${url}`];
   const { config } = loadConfig(["--name=a", ...urls], {});
   const peers = await Peers.listen(
-    { ...config, initialClusterState: state },
+    { ...config, initialClusterState: state, initialCluster: [...config.initialCluster, ...otherSeeds] },
     {
       identity: IDENTITY,
       isFirstStart: false,
@@ -68,4 +75,25 @@ test("a member accepts a peer from its own epoch, and rejects a peer from an ear
     /rejected the connection: this is a member of cluster/,
   );
   assert.match(await firstLineOf(IDENTITY), /^connected to peer 1/);
+});
+
+test("without auto, a member announces itself to a silent member, but not to a former initial member", async (t) => {
+  const record = async (name: string) => {
+    const [port] = await freePorts(1);
+    const paths: unknown[] = [];
+    const server = createServer((request, response) => response.end(String(paths.push(request.url))));
+    t.after(() => server.close());
+    await once(server.listen(port, "127.0.0.1"), "listening");
+    return { name, peerUrls: [`http://127.0.0.1:${port}`], clientUrls: [], paths };
+  };
+  const [silent, former] = [await record("b"), await record("c")];
+  const { peers, url } = await listen(t, "new", ignore, [former]);
+  const members = () => [
+    { id: 1n, peerUrls: [url] },
+    { id: 2n, ...silent },
+  ];
+  const replica = { members, clusterVersion: 1, wasRemoved: () => false };
+  peers.connect({ replica, connected: ignore, died: ignore } as unknown as PeerListener);
+  await eventually("two announcements arrive", () => silent.paths.length >= 2);
+  assert.deepEqual([new Set(silent.paths), former.paths], [new Set(["/announce"]), []]);
 });
