@@ -123,6 +123,11 @@ async function recover(stage: RunStage): Promise<void> {
     ms: 2 * RECOVERY_MS,
     pending: () => [...unfinished].filter((name) => name === REPLACEMENTS),
   });
+  await requireWithin(stage, {
+    rule: "a stream request gets its response",
+    ms: RECOVERY_MS,
+    pending: () => [...stage.awaitedResponses].map(([actor, response]) => `${actor}: ${response}`),
+  });
   if (!stage.plan.hasHang || run.members.length < 3) return;
   const hung = run.random("hang").pick(run.members);
   const resume = run.processes.find(({ name }) => name === hung)?.incarnation.pause();

@@ -29,7 +29,7 @@ const ACTIVITY_CHANCES = {
 const FAULT_FREE_ACTIVITIES: readonly SideActivity[] = ["expiry", "recipes"];
 /** The probability that an app joins an activity of its seed. It is high so that apps contend with each other. */
 const PARTICIPATION_CHANCE = 0.75;
-export type SideActivity = keyof typeof ACTIVITY_CHANCES | "mixed calls";
+export type SideActivity = keyof typeof ACTIVITY_CHANCES | "mixed calls" | "keep-alive stream";
 const SIDE_ACTIVITIES = Object.keys(ACTIVITY_CHANCES) as readonly (keyof typeof ACTIVITY_CHANCES)[];
 
 const BASIC_REGISTERS = ["key", "lease", "user", "role", "learner"] as const;
@@ -159,7 +159,9 @@ export function generatePlan(seed: string, size: number | undefined): RunPlan {
   const users: readonly RunUser[] = ["ann", "bob", random.pick(["root", "ann", "bob"] as const)];
   // Separate generators keep the rest of the plan independent of these choices.
   const clientRandom = new Prng(`${seed}/client`);
-  const mixesCalls = new Prng(`${seed}/mixed calls`).chance(0.2);
+  const commonActivities = (["mixed calls", "keep-alive stream"] as const).filter((activity) =>
+    new Prng(`${seed}/${activity}`).chance(0.2),
+  );
   const retentionRandom = new Prng(`${seed}/retention`);
   const retentionMs =
     !isFaultFree && !hasAuth && retentionRandom.chance(0.1) ? retentionRandom.pick([2000, 4000]) : undefined;
@@ -215,7 +217,7 @@ export function generatePlan(seed: string, size: number | undefined): RunPlan {
     faultsMs,
     apps: users
       .map((user, at) => randomApp(random, { name: `app${at + 1}`, user }, activities))
-      .map((app) => (mixesCalls ? { ...app, activities: [...app.activities, "mixed calls"] } : app)),
+      .map((app) => ({ ...app, activities: [...app.activities, ...commonActivities] })),
   };
 }
 

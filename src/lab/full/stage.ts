@@ -57,6 +57,7 @@ const COVERAGE_COUNTERS = [
   "contended calls of other services",
   "turns granted by Lock or Election",
   "watchers on shared streams",
+  "streams checked after the faults",
   "alarms disarmed",
   "contenders evicted",
   "live maps followed",
@@ -112,6 +113,8 @@ export class RunStage {
   readonly joiners: readonly string[];
   /** The activities that the end of the run waits for. */
   readonly unfinished = new Set<string>();
+  /** For each actor whose stream has not passed its final check, what the actor is waiting for. See raw-stream.ts. */
+  readonly awaitedResponses = new Map<string, string>();
   /** The operator's loops stop when "recovery" starts, and the apps' loops stop when "end" starts. */
   phase: "setup" | "faults" | "recovery" | "end" = "setup";
   readonly traffic: ClientTraffic;

@@ -113,6 +113,10 @@ export const FULL_RULES = {
   "a change of members ends": {
     meaning: "After the faults end, any member replacement in progress completes.",
   },
+  "a stream request gets its response": {
+    meaning:
+      "After the faults end, a stream that stays open has a response to every lease renewal, and to every request that creates a watcher or cancels a running watcher. A progress request gets a response once the stream's watchers are synced.",
+  },
   "every call ends": {
     meaning: "Every pending call returns or throws.",
   },

@@ -8,6 +8,7 @@ import { batchOnce } from "./batches.ts";
 import { evictOnce } from "./evictions.ts";
 import { writeExpiringOnce } from "./expiring-keys.ts";
 import { jobOnce } from "./jobs.ts";
+import { renewOnStreamOnce } from "./keep-alive-streams.ts";
 import { callOnce } from "./key-values.ts";
 import { campaignOnce, leaseOnce, lockOnce, observeOnce } from "./leases.ts";
 import { listOnce } from "./listings.ts";
@@ -33,6 +34,7 @@ const ACTIVITIES: Readonly<Record<SideActivity | "calls", Activity>> = {
   calls: { step: callOnce, writes: true, recoveryCheckName: (name) => name },
   watch: { step: watchOnce, writes: false, recoveryCheckName: (name) => name },
   stream: { step: shareStreamOnce, writes: false, recoveryCheckName: () => undefined },
+  "keep-alive stream": { step: renewOnStreamOnce, writes: false, recoveryCheckName: () => undefined },
   queue: { step: queueOnce, writes: true, recoveryCheckName: () => undefined },
   eviction: { step: evictOnce, writes: true, recoveryCheckName: () => undefined },
   batch: { step: batchOnce, writes: true, recoveryCheckName: () => undefined },
