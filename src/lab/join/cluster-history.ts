@@ -67,6 +67,11 @@ export class ClusterHistory {
     return this.#firstMembers.includes(id);
   }
 
+  /** Whether the committed membership has this member. */
+  isMember(id: MemberId): boolean {
+    return members(this.membership).includes(nodeIdOf(id));
+  }
+
   wasEverMember(id: MemberId): boolean {
     return this.invariants.truth.memberships.some(({ membership }) => members(membership).includes(nodeIdOf(id)));
   }

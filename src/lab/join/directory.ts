@@ -13,6 +13,9 @@ export interface StoredIdentity extends Pick<MemberIdentity, "clusterId" | "memb
   isRemoved: boolean;
   hasForked?: boolean;
   epoch: bigint | undefined;
+  marks: Pick<MemberIdentity, "unfit" | "moveId" | "isCopy">;
+  /** Every fault that the simulator has injected into this member's data. Only these justify its replacement. */
+  readonly injectedFaults: Set<InjectedFault>;
   /** Why the member must be replaced. Once this is set, its disk counts as lost. */
   replacementReason: ReplacementReason | undefined;
   /** Set if the volume was rolled back: the term of the leader that remembers the member's lost acknowledgements. */
@@ -25,8 +28,13 @@ export interface StoredIdentity extends Pick<MemberIdentity, "clusterId" | "memb
   readonly completedSteps: Set<Step>;
 }
 
+/** The faults after which a member's disk counts as lost. */
+type DataLoss = "damaged" | "moved" | "rolled back";
+
+export type InjectedFault = DataLoss | "CORRUPT alarm" | "unmounted log";
+
 /** A reason to replace a member. "unfit" means that its identity file is marked for replacement. */
-type ReplacementReason = "damaged" | "moved" | "rolled back" | "unfit";
+type ReplacementReason = DataLoss | "unfit";
 
 /** The paths that each kind of partial data loss deletes. After "data", no meaningful files remain. */
 const LOST_PATHS = {
@@ -81,6 +89,7 @@ export class WatchedDirectory {
       this.identity.hasForked = found.forked === true;
       this.identity.needsNewEpoch &&= epoch === this.identity.epoch;
       this.identity.epoch = epoch;
+      this.identity.marks = found;
       // A power loss may undo the `unfit` flag.
       if (unfit !== undefined) this.identity.replacementReason = "unfit";
       else if (this.identity.replacementReason === "unfit")
@@ -93,6 +102,8 @@ export class WatchedDirectory {
       firstMembers,
       isRemoved,
       epoch,
+      marks: found,
+      injectedFaults: new Set(),
       replacementReason: undefined,
       rollbackTerm: undefined,
       needsNewEpoch: false,
@@ -104,7 +115,12 @@ export class WatchedDirectory {
     return this.identity;
   }
 
-  markForReplacement(reason: ReplacementReason): void {
+  recordFault(fault: InjectedFault): void {
+    this.identity?.injectedFaults.add(fault);
+  }
+
+  markForReplacement(reason: DataLoss): void {
+    this.recordFault(reason);
     if (this.identity !== undefined) this.identity.replacementReason = reason;
   }
 

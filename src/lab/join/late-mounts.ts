@@ -108,6 +108,7 @@ export function* mountLogTooLate(scene: EpisodeContext): VirtualWait {
 
 function unmountLog(scene: EpisodeContext, machine: JoinMachine): ReturnType<typeof unmount> {
   machine.settings = { ...machine.settings, walDir: DATA_LAYOUT.wal };
+  machine.directory.recordFault("unmounted log");
   return unmount(scene, machine, DATA_LAYOUT.wal);
 }
 

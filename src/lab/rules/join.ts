@@ -75,6 +75,10 @@ export const JOIN_RULES = {
     meaning:
       "A data directory is marked as removed only after its own cluster has committed the removal in the same epoch.",
   },
+  "data is discarded only for a cause": {
+    meaning:
+      "A server marks its data for replacement, or asks to be replaced, only after corruption, a rollback, a move, a CORRUPT alarm or its removal. It quarantines or deletes its data only after the cluster has removed the member.",
+  },
   "of two clusters, one is ready": {
     meaning:
       "A member that was restored or started with `--force-new-cluster` reports that it is not ready while the original cluster has a leader and still lists that member.",
