@@ -3,13 +3,11 @@
 //
 // This can lose committed entries, so Raft's invariants are no longer checked. The episodes check the results that
 // clients see instead.
-import { encodeText } from "../../base/index.ts";
 import { peerClusterId } from "../../db/join/index.ts";
-import { idText, type ReplicatedMember } from "../../db/member/index.ts";
-import type { MemberCommand } from "../../db/replica/index.ts";
+import { idText } from "../../db/member/index.ts";
 import { DATA_LAYOUT } from "../engine/index.ts";
-import { RuleBroken } from "../simulator/index.ts";
 import { WatchedDirectory } from "./directory.ts";
+import { Clients, hasKey } from "./episode-clients.ts";
 import { type EpisodeContext, identityOn, idOn, recordVictimCoverage, throwViolation } from "./episode-context.ts";
 import type { JoinMachine } from "./machine.ts";
 import type { JoinStage } from "./stage.ts";
@@ -57,7 +55,7 @@ export function* restoreTogether(scene: EpisodeContext): VirtualWait {
 export function* restoreNewestLast(scene: EpisodeContext): VirtualWait {
   const { stage, random, minority, majority } = scene;
   const { boots } = yield* restore(scene);
-  const clients = new Clients(stage);
+  const clients = new Clients(stage, DIVERGENCE_RULE);
   for (const machine of majority) boots.get(machine)?.();
   yield* clients.awaitWrite();
   const ids = new Map(recordVictimCoverage(stage, minority).map((machine) => [machine, idOn(machine)]));
@@ -121,62 +119,4 @@ function* restore({ stage, random, minority, majority }: EpisodeContext): Genera
     machine.inspectDirectory();
   }
   return { boots, keys };
-}
-
-/** A writer at the leader, and a linearizable reader at every member. */
-class Clients {
-  readonly #stage: JoinStage;
-  #lastStartedWrite = 0;
-  #lastAcknowledgedWrite = 0;
-
-  constructor(stage: JoinStage) {
-    this.#stage = stage;
-  }
-
-  *runDuring(waiting: VirtualWait): VirtualWait {
-    for (const _ of waiting) {
-      const number = ++this.#lastStartedWrite;
-      const request = { key: encodeText(`restored${number}`), value: new Uint8Array() };
-      this.execute({ type: "put", request }, () => {
-        this.#lastAcknowledgedWrite = Math.max(this.#lastAcknowledgedWrite, number);
-      });
-      if (this.#lastAcknowledgedWrite > 0) for (const machine of this.#stage.machines) this.#read(machine);
-      yield;
-    }
-  }
-
-  /** Waits until a write that begins now is acknowledged. */
-  awaitWrite(): VirtualWait {
-    const before = this.#lastStartedWrite;
-    return this.runDuring(
-      expectEventually(
-        this.#stage,
-        { rule: DIVERGENCE_RULE, expected: "a write succeeds" },
-        () => this.#lastAcknowledgedWrite > before,
-      ),
-    );
-  }
-
-  /** Sends a command to the leader, and calls `done` on success. Errors are ignored. */
-  execute(command: MemberCommand, done?: () => void): void {
-    const { server } =
-      this.#stage.machines.find((one) => one.server?.member?.replicated.replica.role === "leader") ?? {};
-    const served = server?.member?.replicated;
-    const onResponse = (result: object): void => ("refused" in result ? undefined : done?.());
-    server?.incarnation.deliver(() => void served?.execute(command).then(onResponse, () => undefined));
-  }
-
-  #read({ name, server }: JoinMachine): void {
-    const served = server?.member?.replicated;
-    const key = `restored${this.#lastAcknowledgedWrite}`;
-    const check = (): void => {
-      if (!hasKey(served, key))
-        server?.incarnation.fail(new RuleBroken("ghost", DIVERGENCE_RULE, `a read at ${name} misses ${key}`));
-    };
-    server?.incarnation.deliver(() => void served?.linearize().then(check, () => undefined));
-  }
-}
-
-function hasKey(member: ReplicatedMember | undefined, key: string): boolean {
-  return (member?.watchable.store.countKeys({ key: encodeText(key) }) ?? 0) > 0;
 }
