@@ -8,6 +8,7 @@ export { authError, isAuthRefusal, requireUser } from "./access/authorization.ts
 export { preloadBcrypt } from "./access/bcrypt-threads.ts";
 export { JWT_ALGORITHMS, type JwtOptions, parseJwtKeys, validateJwtKeys } from "./access/jwt.ts";
 export { TokenExpiry } from "./access/token-expiry.ts";
+export { createApi } from "./api.ts";
 export { ApiServer, type ApiServerOptions } from "./api-server.ts";
 export type { ClientSocket } from "./client-socket.ts";
 export { gatewayPathOf } from "./gateway/gateway-paths.ts";

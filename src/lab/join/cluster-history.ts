@@ -25,6 +25,8 @@ export class ClusterHistory {
   /** The members that were removed at cluster version 1, which does not record removed IDs. */
   readonly unrecordedRemovals = new Set<MemberId>();
   readonly #firstMembers: readonly MemberId[];
+  /** An index at or after the last committed change to the member list. */
+  #memberListIndex = 0;
 
   /** `committed` receives each command when it is first committed. */
   constructor({ clusterId, firstMembers }: StoredIdentity, committed: (command: MemberCommand) => void) {
@@ -38,10 +40,11 @@ export class ClusterHistory {
       membership: membershipOf(this.#firstMembers.map(nodeIdOf)),
       coverage: new CoverageCounter(),
       listener: {
-        committed(entry) {
+        committed: (entry) => {
           const command = entry.type === "command" ? decodeProposal(entry.command) : undefined;
           if (command?.type === "cluster-version") version = command.version;
           if (command?.type === "member-remove" && version === 1) unrecordedRemovals.add(command.id);
+          if (command?.type.startsWith("member-")) this.#memberListIndex = this.commitIndex + 1;
           if (command !== undefined) committed(command);
         },
         leaderChanged: ignore,
@@ -95,6 +98,13 @@ export class ClusterHistory {
     const verdicts = this.membershipsOn(machines).map((membership) => isQuorumOf(membership, survivors));
     if (disks.length === 0 || !verdicts.includes(true)) return "lost";
     return verdicts.includes(false) ? "uncertain" : "lives";
+  }
+
+  /** Whether each of these machines runs a ready member whose store has the current member list on disk. */
+  isMemberListDurableOn(machines: readonly JoinMachine[]): boolean {
+    return machines.every(
+      ({ member }) => member?.isReady && member.replicated.watchable.store.durableAppliedIndex >= this.#memberListIndex,
+    );
   }
 
   /** The committed membership, and those that are pending in the logs of these machines. */

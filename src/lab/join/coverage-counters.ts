@@ -11,6 +11,7 @@
 // - fork: a member's log has diverged from the cluster's committed log.
 // - a lone restore: one member is restored from a backup, while the others keep their data.
 // - forced: started with --force-new-cluster.
+// - split member: the only voter of a second cluster with the same origin. See split-members.ts.
 // - copy: a clone of a machine, or of its configuration.
 // - budget: the limit on automatic repairs. room: free disk space. sound: healthy.
 // - episode: a scripted fault scenario.
@@ -71,6 +72,8 @@ export const EPISODE_KINDS = [
   "no room for a repair",
   "a faulty release",
   "removed machines return",
+  "a split member",
+  "a second bootstrap",
 ] as const;
 
 export type EpisodeKind = (typeof EPISODE_KINDS)[number];
@@ -132,6 +135,7 @@ const FAULTS = [
   "copies that found a place",
   "copies that began an epoch",
   "members unready beside another cluster",
+  "split members that stop serving",
   "impostors",
   "disks that hang or are slow",
   "episodes: a leader's bad disk",
@@ -171,9 +175,12 @@ const EXCLUSIONS = [
   "excluded: a member removed before all seeds have connected",
   // A second cluster with a new ID is bootstrapped, and the two stay separate.
   "excluded: all seeds wiped, the other members down or cut off",
-  // A member was started with --force-new-cluster, restored alone, or rolled back to an earlier epoch. The operator
-  // empties its data directory.
+  // A second cluster that need not stop serving: it was forced despite a leader, other hosts have joined it, or the real
+  // cluster has no leader or no longer lists it. Or a member was rolled back to an earlier epoch. The operator empties
+  // the data directory.
   "excluded: a directory of another cluster or epoch",
+  // Until then, the member looks like a real single-member cluster. These writes are lost when it is replaced.
+  "excluded: writes to a split member before its cluster reaches it",
   // Another member is corrupt or has moved, too. Both need new IDs, which requires a majority of healthy voters. The
   // operator disarms the alarm.
   "excluded: a CORRUPT alarm without a sound majority",

@@ -1,8 +1,8 @@
 // The checkers' view of a host's data directory, whose files the production startup code writes. Also provides the
 // faults that corrupt or delete these files.
 import path from "node:path";
-import type { MemberId } from "../../base/index.ts";
-import { type MemberIdentity, readIdentity, readProvisionalId } from "../../server/start/index.ts";
+import { assert, type MemberId } from "../../base/index.ts";
+import { identityText, type MemberIdentity, readIdentity, readProvisionalId } from "../../server/start/index.ts";
 import { DATA_LAYOUT, VirtualFiles } from "../engine/index.ts";
 import type { Step } from "./coverage-counters.ts";
 import type { WatchedDisk } from "./watched-disk.ts";
@@ -46,6 +46,7 @@ const LOST_PATHS = {
 export const DATA_DIRECTORY = path.dirname(DATA_LAYOUT.member);
 
 const UNREADABLE = "{";
+const BACKUP_HASH = "0".repeat(64);
 
 export type PartialLoss = keyof typeof LOST_PATHS;
 
@@ -58,6 +59,8 @@ export class WatchedDirectory {
   isUnreadable = false;
   /** True if the directory belongs to a cluster or epoch that an operator error created, which is not checked. */
   isForeign = false;
+  /** True if the directory's member is the only voter of a second cluster. See split-members.ts. */
+  isSplit = false;
   /** The randomly generated ID with which this host may become an initial member. */
   provisionalId: MemberId | undefined;
   identity: StoredIdentity | undefined;
@@ -112,6 +115,7 @@ export class WatchedDirectory {
       completedSteps: new Set(),
     };
     this.#identities.push(this.identity);
+    this.isSplit = false;
     return this.identity;
   }
 
@@ -129,6 +133,15 @@ export class WatchedDirectory {
     this.files = files;
     this.markForReplacement("rolled back");
     if (this.identity !== undefined) this.identity.rollbackTerm = knownInTerm;
+  }
+
+  /** Turns a newly bootstrapped single-member cluster into one that was restored from a backup of `clusterId`. */
+  markAsRestored(clusterId: bigint): void {
+    const identity = readIdentity(DATA_LAYOUT.identity, this.files);
+    assert(identity !== undefined, "the directory has a member");
+    this.files.write(DATA_LAYOUT.identity, identityText({ ...identity, backup: BACKUP_HASH, restoredFrom: clusterId }));
+    this.files.sync(DATA_LAYOUT.identity);
+    this.isSplit = true;
   }
 
   /** Resets the repair budget, as an operator would. */

@@ -14,11 +14,14 @@ const CLIENT_KEY_PREFIX = "episode";
 export class Clients {
   readonly #stage: JoinStage;
   readonly #rule: JoinRule;
+  readonly #targets: readonly JoinMachine[];
   #lastStartedWrite = 0;
   #lastAcknowledgedWrite = 0;
+  #isClosed = false;
 
-  /** A stale read, or a write that takes too long, violates `rule`. */
-  constructor(stage: JoinStage, rule: JoinRule) {
+  /** A stale read, or a write that takes too long, violates `rule`. Commands go to a leader among `targets`. */
+  constructor(stage: JoinStage, rule: JoinRule, targets = stage.machines) {
+    this.#targets = targets;
     this.#stage = stage;
     this.#rule = rule;
   }
@@ -49,18 +52,28 @@ export class Clients {
 
   /** Sends a command to the leader, and calls `done` on success. Errors are ignored. */
   execute(command: MemberCommand, done?: () => void): void {
-    const { server } =
-      this.#stage.machines.find((one) => one.server?.member?.replicated.replica.role === "leader") ?? {};
+    const { server } = this.#targets.find((one) => one.server?.member?.replicated.replica.role === "leader") ?? {};
     const served = server?.member?.replicated;
     const onResponse = (result: object): void => ("refused" in result ? undefined : done?.());
     server?.incarnation.deliver(() => void served?.execute(command).then(onResponse, () => undefined));
+  }
+
+  /** Whether a machine's store has any key that these clients have written. */
+  haveWrittenTo({ server }: JoinMachine): boolean {
+    const range = { key: encodeText(CLIENT_KEY_PREFIX), rangeEnd: encodeText(`${CLIENT_KEY_PREFIX}~`) };
+    return (server?.member?.replicated.watchable.store.countKeys(range) ?? 0) > 0;
+  }
+
+  /** Ignores the reads that are still pending. */
+  close(): void {
+    this.#isClosed = true;
   }
 
   #read({ name, server }: JoinMachine): void {
     const served = server?.member?.replicated;
     const key = `${CLIENT_KEY_PREFIX}${this.#lastAcknowledgedWrite}`;
     const check = (): void => {
-      if (!hasKey(served, key))
+      if (!this.#isClosed && !hasKey(served, key))
         server?.incarnation.fail(new RuleBroken("ghost", this.#rule, `a read at ${name} misses ${key}`));
     };
     server?.incarnation.deliver(() => void served?.linearize().then(check, () => undefined));

@@ -19,8 +19,8 @@ import { members } from "../../raft/index.ts";
 import { aliasUrls, PEER_SECRET } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { WatchedDirectory } from "./directory.ts";
-import { randomMemberId } from "./faults.ts";
 import type { JoinMachine } from "./machine.ts";
+import { randomMemberId } from "./manual-membership.ts";
 import { awaitRecovery } from "./recovery.ts";
 import type { JoinStage } from "./stage.ts";
 import { WRONG_SECRET } from "./stranger.ts";
@@ -45,13 +45,14 @@ interface EpisodeContext {
   readonly other: JoinMachine;
 }
 
+/** `needsInitialMembers` excludes a cluster that has grown, whose first member would bootstrap again instead of exiting. */
 const EPISODES = [
   { play: injectLinkFaults, hostsMin: 2 },
   { play: partitionForLong, hostsMin: 2 },
   { play: changeAddress, hostsMin: 2 },
   { play: restartWithOtherSecret, hostsMin: 2 },
-  { play: startWithoutVolumes, hostsMin: 2 },
-  { play: replaceManually, hostsMin: 3 },
+  { play: startWithoutVolumes, hostsMin: 2, needsInitialMembers: true },
+  { play: replaceManually, hostsMin: 3, needsInitialMembers: true },
   { play: replaceDuringAbsence, hostsMin: 4 },
 ];
 const EPISODES_PER_RUN = 3;
@@ -59,7 +60,10 @@ const EPISODES_PER_RUN = 3;
 /** Runs a random selection of episodes. Throws RuleBroken on a violation. */
 export function* playEpisodes(stage: JoinStage): VirtualWait {
   const random = stage.timeline.random("episodes");
-  const possible = EPISODES.filter(({ hostsMin }) => stage.machines.length >= hostsMin);
+  const hasGrown = stage.plan.sizes.length > 1;
+  const possible = EPISODES.filter(
+    ({ hostsMin, needsInitialMembers }) => stage.machines.length >= hostsMin && !(needsInitialMembers && hasGrown),
+  );
   for (const { play } of random.shuffle(possible).slice(0, EPISODES_PER_RUN)) {
     const victim = random.pick(stage.machines);
     yield* wait(stage, SETTLE_MS);

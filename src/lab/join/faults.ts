@@ -1,13 +1,14 @@
 // Injects the faults of a `join` run: staggered first starts, faults at random times, faults triggered by specific
 // protocol steps, and manual membership changes. In this file, a "seed" is a member listed in --initial-cluster.
 
-import type { MemberId, Prng } from "../../base/index.ts";
+import type { Prng } from "../../base/index.ts";
 import type { Incarnation, VirtualConfig } from "../engine/index.ts";
 import { linksWhere, randomPartition } from "../simulator/index.ts";
 import type { Step } from "./coverage-counters.ts";
 import { WatchedDirectory } from "./directory.ts";
 import { Incidents } from "./incidents.ts";
 import type { JoinMachine } from "./machine.ts";
+import { randomMemberId } from "./manual-membership.ts";
 import { type JoinFaultKind, SEPARATE_BOOTSTRAP_MS } from "./plan.ts";
 import { RequestFaults } from "./request-faults.ts";
 import type { JoinStage } from "./stage.ts";
@@ -229,8 +230,11 @@ export class JoinFaults {
   #canSpare(machine: JoinMachine): boolean {
     const { plan, judge, machines } = this.#stage;
     const others = machines.filter((other) => other !== machine && other.operatorError === undefined);
-    if (!plan.isAuto || this.#stage.isRelocating || machine.operatorError !== undefined) return false;
-    return plan.mayLoseQuorum || (judge.clusters.at(-1)?.quorumStateOf(others) ?? "lives") === "lives";
+    const cluster = judge.clusters.at(-1);
+    if (this.#stage.isRelocating || machine.operatorError !== undefined) return false;
+    // Without `auto`, an empty member takes its old ID again, unless the peers that it asks know that the ID has run.
+    if (!plan.isAuto && !cluster?.isMemberListDurableOn(machines)) return false;
+    return plan.mayLoseQuorum || (cluster?.quorumStateOf(others) ?? "lives") === "lives";
   }
 
   #isolate({ name }: JoinMachine): void {
@@ -323,8 +327,4 @@ export class JoinFaults {
     this.#faultCleanups.add(once);
     this.#after(ms, once);
   }
-}
-
-export function randomMemberId(random: Prng): MemberId {
-  return (BigInt(random.uint32()) << 32n) | BigInt(random.uint32());
 }

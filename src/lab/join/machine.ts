@@ -1,9 +1,11 @@
 // A simulated host. It persists across server restarts and disk wipes, and restarts its server like a supervisor.
 
 import type { Prng } from "../../base/index.ts";
-import { type Peer, peerClusterId } from "../../db/join/index.ts";
+import { type Peer, peerClusterId, sharesUrl } from "../../db/join/index.ts";
+import type { ClusterMember } from "../../db/replica/index.ts";
 import type { MemberIdentity, ServerConfigError, UndecidedCause } from "../../server/start/index.ts";
 import {
+  aliasUrls,
   type DiskCondition,
   type DiskTiming,
   type Incarnation,
@@ -47,8 +49,8 @@ export interface MachineContext {
   readonly machines: readonly JoinMachine[];
   /** The peerClusterId of each cluster or epoch that an operator error has created. */
   readonly foreignIds: Set<bigint>;
-  /** The hosts in --initial-cluster of a process that starts now. */
-  initialPeers(): readonly string[];
+  /** The hosts in --initial-cluster of a process that starts now with this --initial-cluster-state. */
+  initialPeers(state: InitialCluster["state"]): readonly string[];
   /** Creates the observer for a starting process. */
   probe(machine: JoinMachine, incarnation: Incarnation): ServerProbe;
   /** Called when the machine's directory has a new identity. */
@@ -81,12 +83,15 @@ export class JoinMachine implements Peer {
   server: VirtualServer | undefined;
   readonly #context: MachineContext;
   readonly #process: VirtualProcess;
+  /** The directory in which the machine last became a member of a checked cluster. */
+  #memberDirectory: WatchedDirectory | undefined;
 
   /** The server starts asynchronously, unless `crash` is called first. */
   constructor(name: string, context: MachineContext) {
     this.name = name;
     this.memberName = name;
-    this.state = context.plan.isAuto ? "auto" : "new";
+    const stateWithoutAuto = context.initialPeers("new").includes(name) ? "new" : "existing";
+    this.state = context.plan.isAuto ? "auto" : stateWithoutAuto;
     this.#context = context;
     this.#process = new VirtualProcess(context.timeline, {
       name,
@@ -98,6 +103,10 @@ export class JoinMachine implements Peer {
   /** Whether --initial-cluster listed only this machine at the latest start. */
   get listsOnlyItself(): boolean {
     return this.initialPeers.join() === this.name;
+  }
+
+  get hasBeenMember(): boolean {
+    return this.#memberDirectory !== undefined;
   }
 
   get peerUrls(): readonly [string] {
@@ -120,7 +129,7 @@ export class JoinMachine implements Peer {
   /** Returns the current configuration, without any operator error. */
   config(): VirtualConfig {
     const { plan, machines } = this.#context;
-    const initialMembers = machines.filter(({ name }) => this.#context.initialPeers().includes(name));
+    const initialMembers = machines.filter(({ name }) => this.#context.initialPeers(this.state).includes(name));
     const replicaLimits = plan.hasShortLogs ? SHORT_LOGS : {};
     return {
       ...virtualConfig(this.name, { names: [], state: this.state }, { replicaLimits }),
@@ -132,9 +141,16 @@ export class JoinMachine implements Peer {
     };
   }
 
+  /** Returns the entry that leads to this machine in the member list of `leader`. It may have an alias as its URL. */
+  entryAt(leader: JoinMachine | undefined): ClusterMember | undefined {
+    const own = { peerUrls: [...this.peerUrls, aliasUrls(this.name).working] };
+    return leader?.member?.replicated.replica.members().find((member) => sharesUrl(member, own));
+  }
+
   /** Gives the machine a new address. The server must be down. */
   move(): void {
     this.#context.peers.move(this.name);
+    this.directory.recordFault("moved");
   }
 
   /**
@@ -159,7 +175,9 @@ export class JoinMachine implements Peer {
     const { timeline } = this.#context;
     try {
       const identity = this.directory.refresh(timeline.queue.now, (found) => this.#isForeign(found));
-      if (identity !== undefined) this.#context.onNewIdentity(this, identity);
+      if (identity === undefined) return;
+      this.#memberDirectory = this.directory;
+      this.#context.onNewIdentity(this, identity);
     } catch (error) {
       timeline.fail(error); // the caller may be a process that has just crashed, whose errors are dropped
     }
@@ -167,7 +185,7 @@ export class JoinMachine implements Peer {
 
   #boot(incarnation: Incarnation): void {
     const { plan, peers, transportJudge } = this.#context;
-    this.initialPeers = this.#context.initialPeers();
+    this.initialPeers = this.#context.initialPeers(this.state);
     this.waitCause = undefined;
     const server = new VirtualServer(incarnation, {
       config: { ...this.config(), ...this.#mistakenFlags() },
@@ -196,10 +214,18 @@ export class JoinMachine implements Peer {
   }
 
   #isForeign(identity: MemberIdentity): boolean {
-    const { foreignIds } = this.#context;
-    if (identity.forcing === true || (this.operatorError !== undefined && this.operatorError.type !== "force"))
-      foreignIds.add(peerClusterId(identity));
-    return foreignIds.has(peerClusterId(identity));
+    const { foreignIds, plan } = this.#context;
+    const { operatorError, directory } = this;
+    const id = peerClusterId(identity);
+    if (identity.forcing === true || (operatorError !== undefined && operatorError.type !== "force"))
+      foreignIds.add(id);
+    if (identity.forcing === true && operatorError?.type === "force") directory.isSplit = !operatorError.despiteLeader;
+    if (foreignIds.has(id)) return true;
+    // The first member of a cluster that grew by hand bootstraps again if it loses its disk, even with the same IDs.
+    const isFirstMemberAgain =
+      !plan.isAuto && identity.firstMembers.length === 1 && (this.#memberDirectory ?? directory) !== directory;
+    directory.isSplit ||= isFirstMemberAgain;
+    return isFirstMemberAgain;
   }
 
   #mistakenFlags(): Partial<VirtualConfig> {

@@ -1,23 +1,29 @@
 // Simulates an operator during recovery. The operator handles only the cases that need manual intervention according to
-// docs/guarantees.md, and each intervention is recorded as an exclusion.
+// docs/guarantees.md. Each intervention is recorded as an exclusion, except for two procedures whose outcome is checked:
+// replacing a split member that has stopped serving, and replacing a member without `auto`.
 import { type Peer, sharesUrl } from "../../db/join/index.ts";
 import { DATA_LAYOUT, peerUrlOf } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
 import { WatchedDirectory } from "./directory.ts";
 import type { JoinMachine } from "./machine.ts";
 import { awaitRecovery } from "./recovery.ts";
+import { isSoleVoter } from "./split-members.ts";
 import type { JoinStage } from "./stage.ts";
 
 /** The time allowed for detecting a rival cluster: reconnecting, receiving its announcement, and querying it. */
 const CONFLICT_DETECTION_MS_MAX = 12_000;
-/** How long to wait for a leader. The cluster may have lost its quorum permanently. */
-const LEADERLESS_MS_MAX = 5000;
+/**
+ * How long to wait for a leader. After a restart, the first election waits 10 s for the split member. The cluster may
+ * also have lost its quorum permanently.
+ */
+const LEADERLESS_MS_MAX = 15_000;
 /** The delay before routine interventions, which gives the cluster time to recover automatically. */
 const UNATTENDED_MS = 20_000;
 
 /** Waits for the cluster to recover, and intervenes where necessary. Throws RuleBroken on a violation. */
 export function* recoveryWithOperator(stage: JoinStage): Generator<void, void> {
-  yield* awaitUnready(stage);
+  for (const machine of stage.machines) yield* awaitSplitMemberStop(stage, machine);
+  if (stage.plan.isAuto) yield* awaitUnready(stage);
   const interveneAtMs = stage.nowMs + UNATTENDED_MS;
   for (const _ of awaitRecovery(stage)) {
     if (stage.nowMs > interveneAtMs) {
@@ -26,7 +32,17 @@ export function* recoveryWithOperator(stage: JoinStage): Generator<void, void> {
     }
     for (const machine of stage.machines) intervene(stage, machine);
     disarmWithoutMajority(stage);
+    stage.manualMembership?.replaceLostMember();
     yield;
+  }
+}
+
+/** Leaves a split member running until split-members.ts has checked it, unless the real cluster cannot reach it. */
+function* awaitSplitMemberStop(stage: JoinStage, machine: JoinMachine): Generator<void, void> {
+  const { splitMembers } = stage;
+  for (let checkedMs = stage.nowMs; machine.directory.isSplit && !splitMembers.hasStopped(machine); yield) {
+    if (splitMembers.isListed(machine) && isSoleVoter(machine)) checkedMs = stage.nowMs;
+    if (stage.nowMs - checkedMs > LEADERLESS_MS_MAX) return;
   }
 }
 
@@ -101,15 +117,17 @@ function disarmWithoutMajority(stage: JoinStage): void {
 
 function intervene(stage: JoinStage, machine: JoinMachine): void {
   const { judge, timeline } = stage;
-  const { identity, isForeign } = machine.directory;
+  const { identity, isForeign, isSplit } = machine.directory;
   const isLeftOver = identity?.replacementReason !== undefined && identity.clusterId !== judge.clusters.at(-1)?.id;
   const leaderIdentity = stage.leaderOf()?.directory.identity;
   const predatesEpoch =
     identity?.replacementReason === "rolled back" &&
     leaderIdentity !== undefined &&
     identity.epoch !== leaderIdentity.epoch;
-  if (isForeign || isLeftOver || predatesEpoch) {
+  const isOtherCluster = isForeign || isSplit || isLeftOver || predatesEpoch;
+  if (isOtherCluster && !stage.splitMembers.hasStopped(machine))
     judge.exclude("excluded: a directory of another cluster or epoch");
+  if (isOtherCluster || (identity?.replacementReason !== undefined && !stage.plan.isAuto)) {
     machine.reboot("emptied by hand", timeline.random("operator"));
     machine.directory = new WatchedDirectory();
   }

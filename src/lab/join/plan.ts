@@ -21,11 +21,18 @@ import {
  *   connection.
  */
 const FAULT_KINDS = ["crash", "wipe", "partition", "remove", "add", "twin", "impostor"] as const;
-/** Without `auto`, a lost disk needs manual intervention, which episodes.ts simulates after the random faults. */
-const KINDS_WITHOUT_AUTO: readonly JoinFaultKind[] = ["crash", "partition", "impostor"];
+const KINDS_WITHOUT_AUTO: readonly JoinFaultKind[] = ["crash", "wipe", "partition", "impostor"];
+const INCIDENTS_WITHOUT_AUTO: readonly IncidentKind[] = ["a lone restore", "a forced member", "an older volume"];
 
-const EPISODE_SHARE = 0.3;
-const EPISODES_WITHOUT_AUTO: readonly EpisodeKind[] = ["restored volumes, the newest last"];
+/** The fraction of runs with a last episode. It is higher without `auto`, because few runs have that mode. */
+const EPISODE_SHARES = { auto: 0.3, manual: 0.7 };
+/** With `auto`, a second cluster never has the IDs of the first. */
+const EPISODES_WITH_AUTO = EPISODE_KINDS.filter((kind) => kind !== "a second bootstrap");
+const EPISODES_WITHOUT_AUTO: readonly EpisodeKind[] = [
+  "restored volumes, the newest last",
+  "restored volumes, all together",
+  "a split member",
+];
 
 /** Incidents start once a cluster has had time to form, and extend the fault phase so that repairs overlap faults. */
 const INCIDENTS = { fromMs: 4000, furtherMs: 4000 };
@@ -49,7 +56,10 @@ export interface GrowthStage {
 }
 
 export interface JoinPlan {
-  /** Whether hosts use --initial-cluster-state=auto. If false, all hosts are initial members with the state `new`. */
+  /**
+   * Whether hosts use --initial-cluster-state=auto. If false, the hosts of the first growth stage have the state `new`,
+   * and an operator adds the others.
+   */
   readonly isAuto: boolean;
   /** The cluster's growth stages in chronological order. `hosts` and `initialPeers` never decrease. */
   readonly sizes: readonly GrowthStage[];
@@ -86,10 +96,11 @@ export function generateJoinPlan(random: Prng, hosts: number | undefined): JoinP
   const mayLoseQuorum = isAuto && random.chance(0.2);
   // In a cluster of two, every loss costs the quorum.
   const fixed = hosts ?? (mayLoseQuorum && random.chance(0.4) ? 2 : undefined);
-  const grows = isAuto && fixed === undefined && random.chance(0.3);
-  const sizes = grows ? randomGrowth(random) : [randomSize(random, { fixed, isAuto })];
+  const grows = fixed === undefined && random.chance(0.3);
+  const sizes = grows ? randomGrowth(random, { isAuto }) : [randomSize(random, { fixed, isAuto })];
+  const isShort = !isAuto && !grows && random.chance(0.5);
   const faultsMs =
-    (sizes.at(-1)?.atMs ?? 0) + random.integer(isAuto ? { from: 8000, to: 14_000 } : { from: 1000, to: 5000 });
+    (sizes.at(-1)?.atMs ?? 0) + random.integer(isShort ? { from: 1000, to: 5000 } : { from: 8000, to: 14_000 });
   const kinds: JoinFaultKind[] = [
     random.pick(["wipe", "wipe", "remove"] as const),
     ...FAULT_KINDS.filter(() => random.chance(0.5)),
@@ -99,11 +110,13 @@ export function generateJoinPlan(random: Prng, hosts: number | undefined): JoinP
   );
   const wipesInitialMembers =
     isAuto && random.chance(sizes.some(({ hosts, initialPeers }) => hosts > initialPeers) ? 0.3 : 0.03);
-  const hasIncidents = isAuto && !mayLoseQuorum && !wipesInitialMembers && random.chance(0.7);
+  const hasIncidents = !isShort && !mayLoseQuorum && !wipesInitialMembers && random.chance(isAuto ? 0.7 : 0.3);
   const incidents = Array.from({ length: hasIncidents ? random.integer({ from: 1, to: 4 }) : 0 }, () => ({
-    kind: random.pick(INCIDENT_KINDS),
+    kind: random.pick(isAuto ? INCIDENT_KINDS : INCIDENTS_WITHOUT_AUTO),
     atMs: random.integer({ from: INCIDENTS.fromMs, to: faultsMs }),
   }));
+  // This volume snapshot is usually taken while the first member is alone.
+  if (hasIncidents && grows && random.chance(isAuto ? 0.2 : 0.7)) incidents.push({ kind: "an older volume", atMs: 0 });
   const furtherMs = hasIncidents ? INCIDENTS.furtherMs : 0;
   // Bias faults towards later times, when a cluster exists, and schedule the most destructive fault last.
   const faults = chosenKinds.map((kind) => ({ kind, atMs: (faultsMs + furtherMs) * Math.cbrt(random.float()) }));
@@ -126,8 +139,16 @@ export function generateJoinPlan(random: Prng, hosts: number | undefined): JoinP
     mayLoseQuorum,
     hasShortLogs: random.chance(0.3),
     hasStallingDisks: random.pick([false, true, false, false]),
-    lastEpisode: random.chance(EPISODE_SHARE) ? random.pick(isAuto ? EPISODE_KINDS : EPISODES_WITHOUT_AUTO) : undefined,
+    lastEpisode: randomEpisode(random, { isAuto, grows }),
   };
+}
+
+function randomEpisode(random: Prng, { isAuto, grows }: { isAuto: boolean; grows: boolean }): EpisodeKind | undefined {
+  if (!random.chance(EPISODE_SHARES[isAuto ? "auto" : "manual"])) return undefined;
+  if (isAuto) return random.pick(EPISODES_WITH_AUTO);
+  // An empty majority bootstraps only if it consists of initial members.
+  if (random.chance(0.5)) return grows ? "a split member" : "a second bootstrap";
+  return random.pick(EPISODES_WITHOUT_AUTO);
 }
 
 function randomSize(random: Prng, { fixed, isAuto }: { fixed: number | undefined; isAuto: boolean }): GrowthStage {
@@ -136,13 +157,13 @@ function randomSize(random: Prng, { fixed, isAuto }: { fixed: number | undefined
   return { atMs: 0, hosts, initialPeers: isAuto ? initialPeers : hosts };
 }
 
-function randomGrowth(random: Prng): readonly GrowthStage[] {
+function randomGrowth(random: Prng, { isAuto }: { isAuto: boolean }): readonly GrowthStage[] {
   const threeHostsAtMs = random.integer({ from: 0, to: 4000 });
   const fiveHostsAtMs = threeHostsAtMs + random.integer({ from: 0, to: 4000 });
   const sizes = [
     { atMs: 0, hosts: 1, initialPeers: 1 },
     { atMs: threeHostsAtMs, hosts: 3, initialPeers: 3 },
-    { atMs: fiveHostsAtMs, hosts: 5, initialPeers: random.pick([3, 5]) },
+    { atMs: fiveHostsAtMs, hosts: 5, initialPeers: isAuto ? random.pick([3, 5]) : 5 },
   ];
   return sizes.slice(0, random.pick([2, 3]));
 }

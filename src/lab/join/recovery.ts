@@ -73,7 +73,7 @@ class RecoveryCheck {
 
   #expectedRecoveryOf([cluster, second]: readonly ClusterHistory[]): ExpectedRecovery {
     const { machines, plan } = this.#stage;
-    if (!plan.isAuto) return "recovers"; // at most one disk of three is lost
+    if (!plan.isAuto) return "recovers"; // only disks that the cluster can spare are lost
     if (second !== undefined) return "two clusters";
     // Any remaining data prevents a new bootstrap, even that of a removed member.
     if (cluster === undefined)

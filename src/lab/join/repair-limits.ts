@@ -132,7 +132,6 @@ function corruptLog({ random }: EpisodeContext, machine: JoinMachine): void {
 
 /** Raises a CORRUPT alarm. It blocks all writes, so it must be cleared even if its member cannot be replaced. */
 function* raiseCorruptAlarm({ stage }: EpisodeContext, machine: JoinMachine): VirtualWait {
-  machine.directory.recordFault("CORRUPT alarm");
   const alarm = { memberId: idOn(machine), type: "corrupt" } as const;
   const replica = () => stage.leaderOf()?.member?.replicated.replica;
   const isListed = (): boolean => replica()?.raftStatus().membership.voters.includes(nodeIdOf(alarm.memberId)) ?? true;

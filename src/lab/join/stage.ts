@@ -6,6 +6,7 @@ import type { ServerConfigError } from "../../server/start/index.ts";
 import {
   ConnectionFaults,
   type Incarnation,
+  type InitialCluster,
   PeerNetwork,
   type RunTimeline,
   type ServerProbe,
@@ -20,8 +21,10 @@ import { emptyJoinCounts, type Step } from "./coverage-counters.ts";
 import { type StoredIdentity, WatchedDirectory } from "./directory.ts";
 import { JoinJudge } from "./judge.ts";
 import { JoinMachine, type MachineContext } from "./machine.ts";
+import { ManualMembership } from "./manual-membership.ts";
 import type { JoinPlan } from "./plan.ts";
 import { admissionStep, type ProbeContext, StartProbe } from "./probe.ts";
+import { SplitMembers } from "./split-members.ts";
 import { Stranger } from "./stranger.ts";
 
 const WRITE_EVERY_MS = 250;
@@ -37,6 +40,9 @@ export class JoinStage implements MachineContext, ProbeContext {
   readonly stranger: Stranger;
   readonly judge: JoinJudge;
   readonly transportJudge: TransportJudge;
+  readonly splitMembers: SplitMembers = new SplitMembers(this);
+  /** Undefined with `auto`. */
+  readonly manualMembership: ManualMembership | undefined;
   /** The ids that the operator has asked to add. */
   readonly addedByHand = new Set<MemberId>();
   readonly foreignIds = new Set<bigint>();
@@ -59,8 +65,8 @@ export class JoinStage implements MachineContext, ProbeContext {
     this.transportJudge = new TransportJudge(this.peers);
     this.connectionFaults = new ConnectionFaults(this.peers, this.transportJudge);
     this.stranger = new Stranger(this.peers);
-    const length = plan.sizes.at(-1)?.hosts ?? 0;
-    this.machines = Array.from({ length }, (_, at) => new JoinMachine(`h${at + 1}`, this));
+    this.machines = hostNames(plan.sizes.at(-1)?.hosts).map((name) => new JoinMachine(name, this));
+    this.manualMembership = plan.isAuto ? undefined : new ManualMembership(this);
     const { peers, counts, machines, addedByHand } = this;
     const committed = (cluster: ClusterHistory, command: MemberCommand): void => {
       const [change, leader] = [admissionStep(command), this.leaderOf(cluster)];
@@ -88,9 +94,11 @@ export class JoinStage implements MachineContext, ProbeContext {
     return leaders?.toSorted((one, other) => termOf(other) - termOf(one))[0];
   }
 
-  initialPeers(): readonly string[] {
-    const size = this.plan.sizes.findLast(({ atMs }) => atMs <= this.nowMs);
-    return this.machines.slice(0, size?.initialPeers).map(({ name }) => name);
+  /** With the state `new`, a member keeps the flags with which it bootstrapped the cluster. */
+  initialPeers(state: InitialCluster["state"] = "auto"): readonly string[] {
+    const { sizes } = this.plan;
+    const size = state === "new" ? sizes[0] : sizes.findLast(({ atMs }) => atMs <= this.nowMs);
+    return hostNames(size?.initialPeers);
   }
 
   probe(machine: JoinMachine, incarnation: Incarnation): ServerProbe {
@@ -112,7 +120,7 @@ export class JoinStage implements MachineContext, ProbeContext {
     if (this.#hasUnrepairableDamage(machine)) machine.directory = new WatchedDirectory();
     else if (machine.operatorError?.type === "force" && !machine.operatorError.despiteLeader)
       machine.operatorError = undefined;
-    else if (!this.mayRefuse.has(machine))
+    else if (!this.mayRefuse.has(machine) && !needsMemberAdd(machine))
       throw new RuleBroken(
         "liveness",
         "no crash prevents the next start",
@@ -134,6 +142,7 @@ export class JoinStage implements MachineContext, ProbeContext {
   runOperatorCommand(command: MemberCommand, target: JoinMachine, done?: () => void): void {
     const { server, member } = this.leaderOf() ?? {};
     if (server === undefined || member === undefined) return;
+    if (command.type === "alarm" && command.action === "activate") target.directory.recordFault("CORRUPT alarm");
     this.annotate(`${command.type} of ${target.name} by the operator`);
     server.incarnation.deliver(() => void member.replicated.execute(command).then(done, () => undefined));
   }
@@ -156,11 +165,13 @@ export class JoinStage implements MachineContext, ProbeContext {
     return this.peers.releaseParsers();
   }
 
-  /** Periodically puts a new key through a random member that serves clients. */
+  /** Periodically puts a new key through a random member that serves clients, and runs the other periodic tasks. */
   #keepWriting(): void {
     const random = this.timeline.random("writes");
     const next = (): void => {
       this.timeline.queue.after(WRITE_EVERY_MS, next);
+      this.manualMembership?.grow();
+      this.splitMembers.check();
       const serving = this.machines.filter(
         ({ member, directory }) =>
           member?.replicated.isCatchingUp === false && directory.identity?.replacementReason === undefined,
@@ -187,4 +198,13 @@ export class JoinStage implements MachineContext, ProbeContext {
     };
     server.incarnation.deliver(() => void put().catch(() => undefined)); // only acknowledged writes are checked
   }
+}
+
+function hostNames(length = 0): readonly string[] {
+  return Array.from({ length }, (_, at) => `h${at + 1}`);
+}
+
+/** Without `auto`, an empty directory needs the operator, unless its machine is still to bootstrap the cluster. */
+function needsMemberAdd({ state, hasBeenMember, directory }: JoinMachine): boolean {
+  return directory.identity === undefined && (state === "existing" || (state === "new" && hasBeenMember));
 }

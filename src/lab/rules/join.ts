@@ -83,6 +83,18 @@ export const JOIN_RULES = {
     meaning:
       "A member that was restored or started with `--force-new-cluster` reports that it is not ready while the original cluster has a leader and still lists that member.",
   },
+  "a split member acknowledges nothing": {
+    meaning:
+      "A member that became the only voter of a second cluster, through a lost or rolled-back disk, a restore or `--force-new-cluster`, acknowledges no write once the leader of the original cluster can reach it.",
+  },
+  "only a split member yields": {
+    meaning:
+      "A member of the original cluster, or of an unrelated cluster, never stops serving because another cluster contacts it.",
+  },
+  "another history never overwrites a survivor": {
+    meaning:
+      "If a majority loses its disks and bootstraps a second cluster with the same IDs, the remaining members keep their data, and take none from the second cluster. With the original disks, the first cluster continues with every acknowledged write.",
+  },
   "history never fills the quota": {
     meaning:
       "With `--auto-compaction-under-pressure`, no member raises NOSPACE while the current keys fit in the quota, unless a CORRUPT alarm has prevented compaction.",
@@ -98,7 +110,7 @@ export const JOIN_RULES = {
     meaning: "A member marks its log as diverged only if the cluster has lost a committed entry.",
   },
   "an older volume wins no election at a common start": {
-    meaning: "With `auto`, members that start together preserve every write that exists on any of their volumes.",
+    meaning: "Members that start together preserve every write that exists on any of their volumes.",
   },
   "a late disk costs no data": {
     meaning:

@@ -8,6 +8,7 @@ export {
   type ClusterOrigin,
   clusterOriginOf,
   DamagedIdentityError,
+  identityText,
   type MemberIdentity,
   readIdentity,
   unstartedMember,

@@ -6,6 +6,7 @@ export type { StartConfig } from "../config/start-config.ts";
 export {
   DirectoryChangedError,
   dataLayout,
+  identityText,
   type MemberIdentity,
   readIdentity,
   readProvisionalId,

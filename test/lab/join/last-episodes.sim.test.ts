@@ -46,3 +46,18 @@ test("join simulation: removed machines that return wait instead of joining", ()
 
 test("join simulation: divergence is detected without automatic membership", () =>
   reach(["members that fork"], { isAuto: false, lastEpisode: "restored volumes, the newest last" }));
+
+test("join simulation: all restored volumes start together without automatic membership", async () => {
+  // The older volumes could win only if they start first, which depends on the seed.
+  for (let seed = 1; seed <= 8; seed++) {
+    const plan = {
+      ...THREE_CALM_HOSTS,
+      faultsMs: 4000,
+      isAuto: false,
+      lastEpisode: "restored volumes, all together",
+    } as const;
+    const { violation, coverage } = await simulateJoinSeed(`${seed}`, { plan });
+    assert.equal(violation, undefined, `seed ${seed}: ${violation?.rule}: ${violation?.detail}`);
+    assert.equal(coverage["episodes: restored volumes, all together"], 1);
+  }
+});

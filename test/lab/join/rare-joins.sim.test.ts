@@ -37,16 +37,23 @@ test("the simulated operator restarts the other members when the only initial pe
   }));
 
 // The snapshot of the volume is taken while its member is alone. It is restored once a crash has changed the leader.
-test("the simulated operator wipes a volume that is rolled back to before its cluster had other members", () =>
-  reachExclusion("excluded: an older volume that no leader notices", {
-    sizes: [
-      { atMs: 0, hosts: 1, initialPeers: 1 },
-      { atMs: 4000, hosts: 3, initialPeers: 3 },
-    ],
-    faultsMs: 16_000,
-    faults: [
-      { atMs: 8000, kind: "crash" },
-      { atMs: 10_000, kind: "crash" },
-    ],
-    incidents: [{ atMs: 0, kind: "an older volume" }],
-  }));
+test("a volume that is rolled back to before its cluster had other members stops serving, without an exclusion", async () => {
+  await searchSeeds("a rolled-back sole voter", 60, async (seed) => {
+    const plan: JoinPlan = {
+      ...THREE_CALM_HOSTS,
+      sizes: [
+        { atMs: 0, hosts: 1, initialPeers: 1 },
+        { atMs: 4000, hosts: 3, initialPeers: 3 },
+      ],
+      faultsMs: 16_000,
+      faults: [
+        { atMs: 8000, kind: "crash" },
+        { atMs: 10_000, kind: "crash" },
+      ],
+      incidents: [{ atMs: 0, kind: "an older volume" }],
+    };
+    const { violation, coverage } = await simulateJoinSeed(`${seed}`, { plan });
+    assert.equal(violation, undefined, `seed ${seed}: ${violation?.rule}: ${violation?.detail}`);
+    return coverage["split members that stop serving"] === 1 && coverage["runs with an exclusion"] === 0;
+  });
+});

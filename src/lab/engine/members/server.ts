@@ -31,6 +31,7 @@ import { type PeerNetwork, runtimeOn } from "../peers/peer-network.ts";
 import type { TransportJudge } from "../peers/transport-judge.ts";
 import { CLIENT_PORT, DATA_LAYOUT, type VirtualConfig } from "./config.ts";
 import { virtualHasher } from "./hasher.ts";
+import { putLocally } from "./local-put.ts";
 
 export type ApiSettings = Pick<
   GrpcServerOptions,
@@ -128,6 +129,14 @@ export class VirtualServer {
         incarnation.nextTurn(() => exit(refusal));
       },
     );
+  }
+
+  /** Sends a client's put to the running member, and reports whether the member has acknowledged it. */
+  put(key: string, done: (isAcknowledged: boolean) => void): void {
+    const { incarnation, member } = this;
+    if (member === undefined) return;
+    const send = (): Promise<void> => putLocally(member.replicated, this.#apiHost, key).then(done);
+    incarnation.deliver(() => void send().catch((error) => incarnation.fail(error)));
   }
 
   /** Sends SIGTERM. */
