@@ -1,5 +1,6 @@
-// Injected bugs in decisions that destroy something: revoking a lease, expiring a key, discarding log entries and
-// compacting the history. Most of them harm a client only by coincidence, so the simulator checks the decision itself.
+// Injected bugs in decisions that destroy something: revoking a lease, expiring a key, discarding log entries,
+// compacting the history and giving up a data directory. Most of them harm a client only by coincidence, so the simulator
+// checks the decision itself.
 import type { PlantedBug } from "../planted-bug.ts";
 import { memberBug } from "./member-bug.ts";
 
@@ -131,6 +132,53 @@ export const decisionBugs: readonly PlantedBug[] = [
         file: AUTO_COMPACTION,
         find: "if (oldest.revision > revision) return 0;",
         replace: "if (oldest.revision >= revision) return 0;",
+      },
+    ],
+  },
+  {
+    system: "join",
+    name: "alarm-counts-as-rollback",
+    number: 560,
+    does: "the leader tells a member with a CORRUPT alarm that its data was rolled back",
+    kind: "D",
+    ceiling: 500,
+    patches: [
+      {
+        file: "src/db/join/repair.ts",
+        find: "const lost = rolledBack.find(",
+        replace: "const lost = [...rolledBack, ...namedByCorruptAlarms(health)].find(",
+      },
+    ],
+  },
+  {
+    system: "join",
+    name: "restart-counts-as-crash-loop",
+    number: 561,
+    does: "a member suspects its files at an ordinary restart, and has itself replaced",
+    kind: "D",
+    ceiling: 100,
+    patches: [
+      {
+        file: "src/server/start/open-data.ts",
+        find: "if (startupCrashCount(dataLayout(config), files) < CRASHES_MAX)",
+        replace: "if (false)",
+      },
+    ],
+  },
+  {
+    system: "join",
+    name: "quarantine-before-admission",
+    number: 563,
+    does: "a member quarantines its data before the cluster has agreed to replace it",
+    kind: "D",
+    ceiling: 100,
+    patches: [
+      {
+        file: "src/server/start/replacement.ts",
+        find: "const obstacle = await this.#findObstacle();",
+        replace: `const obstacle = await this.#findObstacle();
+    const { files } = this.#ports;
+    if (!obstacle) await moveToQuarantine(this.#layout, quarantinePath(this.#layout, "early", files), files);`,
       },
     ],
   },

@@ -32,9 +32,11 @@ import { membershipBugs } from "./memberships.ts";
 import { readBugs } from "./reads.ts";
 import { repairBugs } from "./repairs.ts";
 import { replicationBugs } from "./replication.ts";
+import { secondClusterBugs } from "./second-clusters.ts";
 import { shellBugs } from "./shells.ts";
 import { snapshotBugs } from "./snapshots.ts";
 import { storeBugs } from "./stores.ts";
+import { streamBugs } from "./streams.ts";
 import { thresholdBugs } from "./thresholds.ts";
 import { watchBugs } from "./watches.ts";
 
@@ -67,9 +69,11 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...blindRaftBugs,
   ...lateResponseBugs,
   ...clientAndApiBugs,
+  ...streamBugs,
   ...bugsWrittenBlind,
   ...joinBugs,
   ...repairBugs,
+  ...secondClusterBugs,
   ...diskBugs,
   ...fastPathBugs,
   ...guaranteeBugs,
