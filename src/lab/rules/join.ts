@@ -93,7 +93,7 @@ export const JOIN_RULES = {
   },
   "another history never overwrites a survivor": {
     meaning:
-      "If a majority loses its disks and bootstraps a second cluster with the same IDs, the remaining members keep their data, and take none from the second cluster. With the original disks, the first cluster continues with every acknowledged write.",
+      "If a majority loses its disks and bootstraps a second cluster with the same IDs, the remaining members keep their data, and neither side affects the other. With the original disks, the first cluster continues with every acknowledged write.",
   },
   "history never fills the quota": {
     meaning:
