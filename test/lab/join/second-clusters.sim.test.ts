@@ -1,6 +1,7 @@
 // Stages the accidents that create a second cluster. The simulator's own rules check the members.
 import assert from "node:assert/strict";
 import { WatchedDirectory } from "../../../src/lab/join/directory.ts";
+import { idOn } from "../../../src/lab/join/episode-context.ts";
 import type { JoinPlan } from "../../../src/lab/join/plan.ts";
 import { bootstrapAgain, LONG_OUTAGE_MS, split } from "../../../src/lab/join/second-clusters.ts";
 import type { JoinStage } from "../../../src/lab/join/stage.ts";
@@ -67,3 +68,27 @@ episode("a second bootstrap does not overwrite the surviving member", (stage) =>
   isAuto: false,
   hasShortLogs: true,
 });
+
+episode(
+  "a restarting sole voter keeps serving if a member returns whose removal is not in the store yet",
+  function* (stage) {
+    const random = stage.timeline.random("episode");
+    const leader = stage.leaderOf() ?? assert.fail();
+    const removed = stage.machines.find((machine) => machine !== leader) ?? assert.fail();
+    const id = idOn(removed);
+    const startRemoved = removed.crash("away", random);
+    leader.diskCondition.storeHangs = true;
+    stage.judge.manuallyRemoved.add(id);
+    stage.runOperatorCommand({ type: "member-remove", id, by: "cluster" }, removed);
+    while (stage.judge.clusters.at(-1)?.isMember(id)) yield;
+    const startLeader = leader.crash("crash", random);
+    leader.diskCondition.storeHangs = false;
+    startRemoved();
+    yield* wait(stage, 1000);
+    startLeader();
+    yield* wait(stage, 3000);
+    assert.equal(leader.member?.replicated.availability.outage, undefined);
+    assert.equal(leader.member?.isReady, true);
+  },
+  { sizes: [{ atMs: 0, hosts: 2, initialPeers: 2 }] },
+);
