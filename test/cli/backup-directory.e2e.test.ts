@@ -137,7 +137,7 @@ for (const product of ["keelson", "etcd"] as const)
 test("backups from before an upgrade don't block a restore, and the earlier release restores a new one", {
   skip: skipWithoutRelease(RELEASE),
 }, async () => {
-  const { directory: checkout } = await buildRelease(RELEASE);
+  const checkout = await buildRelease(RELEASE);
   await using cluster = await Cluster.start({ product: "keelson", checkout });
   const member = cluster.member(0);
   const backups = new Backups();
