@@ -4,12 +4,12 @@
 // - A new replica is quiet until the others have had time to start.
 // - Raft's election timer runs more slowly on a slow network.
 // - While a client waits, a follower campaigns much sooner than that timer would (leader-search.ts).
-// - A replica suspends its campaign while a better rival's is in progress (rivals.ts).
+// - A replica suspends its campaign while a better rival's is in progress (competitors.ts).
 import { Prng } from "../../base/index.ts";
 import type { Message, RaftNode } from "../../raft/index.ts";
+import { compareLogs, Rivals } from "./competitors.ts";
 import { LeaderSearch } from "./leader-search.ts";
 import type { Leadership } from "./leadership.ts";
-import { compareLogs, Rivals } from "./rivals.ts";
 import type { ReplicaSettings } from "./settings.ts";
 import type { Timeouts } from "./timeouts.ts";
 

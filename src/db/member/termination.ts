@@ -10,7 +10,7 @@ import type { EventLog, LogEvent } from "./ports.ts";
 
 /**
  * Why a member must shut down. "unfit" means that its data is corrupt, rolled back, or diverged from the leader's log.
- * This is recorded on disk, and handled at the next startup (see db/join/standing.ts).
+ * This is recorded on disk, and handled at the next startup (see db/join/start-mode.ts).
  */
 export type ExitReason = "removed" | "unfit" | "failed";
 

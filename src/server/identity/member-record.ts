@@ -17,7 +17,7 @@
 //   foundFork            forked
 //   removed              removed
 //
-// db/join/standing.ts decides how these flags affect startup.
+// db/join/start-mode.ts decides how these flags affect startup.
 import path from "node:path";
 import { assert } from "../../base/index.ts";
 import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";

@@ -9,9 +9,9 @@ import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import { type MemberIdentity, type MemberRecord, randomId64 } from "../identity/index.ts";
 import type { PeerAccess } from "../peers/index.ts";
-import { warnOfOverrides } from "./doubts.ts";
 import { askKnownPeers } from "./known-peers.ts";
 import { recordedUrls } from "./moved.ts";
+import { warnOfOverrides } from "./voting-blockers.ts";
 
 interface ForceParts {
   readonly recorded: RecordedMembership;

@@ -4,7 +4,7 @@ import { type Clock, shellWords } from "../../base/index.ts";
 import { idText, sleep } from "../../db/member/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import { dataLayout, type MemberIdentity } from "../identity/index.ts";
-import { DOUBTS } from "./doubts.ts";
+import { DOUBTS } from "./voting-blockers.ts";
 import { type Wait, type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 const POLL_MS = 1000;

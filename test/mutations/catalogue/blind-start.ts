@@ -100,7 +100,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     name: "force-applied-at-every-start",
     kind: "S",
     does: "--force-new-cluster is applied at every startup instead of once",
-    patches: [{ file: "src/db/join/standing.ts", find: " && marks.forced !== true", replace: "" }],
+    patches: [{ file: "src/db/join/start-mode.ts", find: " && marks.forced !== true", replace: "" }],
   },
   {
     name: "drawn-id-forgotten-before-identity",

@@ -58,7 +58,11 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     kind: "S",
     does: "a member stays ready although a larger cluster also lists it as a member",
     patches: [
-      { file: "src/db/join/rival.ts", find: "return runningVoters > self.runningVoters;", replace: "return false;" },
+      {
+        file: "src/db/join/conflicting-cluster.ts",
+        find: "return runningVoters > self.runningVoters;",
+        replace: "return false;",
+      },
     ],
   },
   {

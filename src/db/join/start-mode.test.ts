@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { standingOf, standingWithData } from "./standing.ts";
+import { standingOf, standingWithData } from "./start-mode.ts";
 
 const [A, B, C] = ["http://a", "http://b", "http://c"];
 const AUTO = {

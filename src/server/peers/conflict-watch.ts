@@ -1,5 +1,5 @@
 // Detects a rival: another cluster that also lists this member, and takes precedence over the member's own cluster.
-// db/join/rival.ts defines the precedence.
+// db/join/conflicting-cluster.ts defines the precedence.
 import type { Clock, Timer } from "../../base/index.ts";
 import { type Claimed, findRival, type Peer, type PeerReport, sharesUrl } from "../../db/join/index.ts";
 import { type EventLog, idText } from "../../db/member/index.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { type Claimed, findRival } from "./conflicting-cluster.ts";
 import type { IdentifiedReport } from "./reports.ts";
-import { type Claimed, findRival } from "./rival.ts";
 
 const peer = (name: string) => ({ name, peerUrls: [`http://${name}`] });
 const listed = (name: string) => ({ id: 1n, ...peer(name), clientUrls: [], isLearner: false });
