@@ -118,11 +118,12 @@ export async function killHolder(side: Side): Promise<readonly number[]> {
  * the holder has not been notified of a loss.
  */
 export async function crashServers(side: Side, count: number): Promise<boolean> {
-  const [holder, rival] = await Promise.all([side.worker(0), side.worker(1)]);
+  const [holder, contender] = await Promise.all([side.worker(0), side.worker(1)]);
   const name = randomUUID();
   await holder.call("lock", name, LONG_TTL_SECONDS);
   await side.servers.crashAndRestart(count);
-  const hasTwoHolders = (await rival.call("canLock", name, LONG_TTL_SECONDS)) && !(await holder.call("isLost", name));
+  const hasTwoHolders =
+    (await contender.call("canLock", name, LONG_TTL_SECONDS)) && !(await holder.call("isLost", name));
   await holder.call("release", name);
   return hasTwoHolders;
 }

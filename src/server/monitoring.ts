@@ -26,7 +26,7 @@ export interface MonitoringOptions {
   readonly repairs: Repairs;
 }
 
-type PeerStates = Pick<Peers, "statistics" | "activeForMs"> & { readonly hasRival?: boolean };
+type PeerStates = Pick<Peers, "statistics" | "activeForMs"> & { readonly hasConflict?: boolean };
 
 const NO_PEERS: PeerStates = { statistics: () => new Map(), activeForMs: () => undefined };
 
@@ -126,7 +126,7 @@ function sampleOf(member: ReplicatedMember, peers: PeerStates): MemberSample {
     isLearner: member.isLearner,
     clusterId: member.clusterId,
     memberId: member.memberId,
-    hasRival: peers.hasRival === true,
+    hasConflict: peers.hasConflict === true,
     proposalsPending: member.replica.pendingProposals,
     ...member.counts,
     storeRevision: store.revision,

@@ -29,7 +29,9 @@ export function conflictWithNewest(series: readonly Snapshot[]): Conflict | unde
   return highest === newest ? undefined : { snapshot: highest, reason: "higher-revision" };
 }
 
-/** Follows the ancestors of the newest snapshot back in time, and returns the first snapshot that they don't explain. */
+/**
+ * Follows the ancestors of the newest snapshot back in time, and returns the first snapshot that they don't explain.
+ */
 function findUnrelated(newest: BackupOrigin, series: readonly Snapshot[]): Snapshot | undefined {
   let ancestor = newest;
   let isBeforeUpgrade = false;

@@ -1,20 +1,21 @@
 // Prevents split votes on slow networks. Randomized timeouts (§5.2) separate candidates only if the timeouts differ by
 // more than a message's delay, and making them that long would slow down every failover.
 //
-// Instead, a replica gives way to a better rival. Say 1, 2 and 3 have equal logs, and request pre-votes at the same
-// time. Each receives the others' requests half a round trip before any response. 2 and 3 give way to the lowest id,
-// so only 1 becomes a candidate. To Raft, giving way looks like a late timer and lost responses, so it is always safe.
+// Instead, a replica gives way to a better competitor. Say 1, 2 and 3 have equal logs, and request pre-votes at the
+// same time. Each receives the others' requests half a round trip before any response. 2 and 3 give way to the lowest
+// id, so only 1 becomes a candidate. To Raft, giving way looks like a late timer and lost responses, so it is always
+// safe.
 import type { Message, RaftNode } from "../../raft/index.ts";
 import type { Timeouts } from "./timeouts.ts";
 
 type VoteRequest = Extract<Message, { type: "PreVote" | "RequestVote" }>;
 
 /** Decides when this replica suspends its own campaign, so that another replica's can finish. */
-export class Rivals {
+export class Competitors {
   readonly #timeouts: Timeouts;
   /**
-   * The term for which this replica last gave way to a PreVote. It does so only once per term, because rivals that can
-   * send but not receive would otherwise prevent all elections.
+   * The term for which this replica last gave way to a PreVote. It does so only once per term, because competitors that
+   * can send but not receive would otherwise prevent all elections.
    */
   #term: number | undefined;
   #givesWayUntil = Number.NEGATIVE_INFINITY;
@@ -23,22 +24,22 @@ export class Rivals {
     this.#timeouts = timeouts;
   }
 
-  /** Whether a rival's election may still be in progress. */
+  /** Whether a competitor's election may still be in progress. */
   mustGiveWay(now: number): boolean {
     return now < this.#givesWayUntil;
   }
 
-  /** Forgets all rivals, because the leader has sent a message. */
+  /** Forgets all competitors, because the leader has sent a message. */
   forget(): void {
     this.#term = undefined;
     this.#givesWayUntil = Number.NEGATIVE_INFINITY;
   }
 
-  /** Records a rival's request, which `node` has already handled. */
+  /** Records a competitor's request, which `node` has already handled. */
   hear(request: VoteRequest, node: RaftNode, now: number): void {
     const { type, from, term } = request;
     if (type === "PreVote") {
-      if (this.#term === term || !isBetterRival(request, node)) return;
+      if (this.#term === term || !isBetterCompetitor(request, node)) return;
       this.#term = term;
     } else if (term !== node.term || node.votedFor !== from) return;
     this.#givesWayUntil = now + this.#timeouts.giveWayMs(type);
@@ -51,7 +52,7 @@ export function compareLogs({ lastLogTerm, lastLogIndex }: VoteRequest, node: Ra
   return lastLogTerm - ownLastTerm || lastLogIndex - node.lastIndex;
 }
 
-function isBetterRival(request: VoteRequest, node: RaftNode): boolean {
+function isBetterCompetitor(request: VoteRequest, node: RaftNode): boolean {
   if (request.term <= node.term) return false;
   const order = compareLogs(request, node);
   if (order !== 0) return order > 0;

@@ -4,10 +4,10 @@
 // - A new replica is quiet until the others have had time to start.
 // - Raft's election timer runs more slowly on a slow network.
 // - While a client waits, a follower campaigns much sooner than that timer would (leader-search.ts).
-// - A replica suspends its campaign while a better rival's is in progress (competitors.ts).
+// - A replica suspends its campaign while a better competitor's is in progress (competitors.ts).
 import { Prng } from "../../base/index.ts";
 import type { Message, RaftNode } from "../../raft/index.ts";
-import { compareLogs, Rivals } from "./competitors.ts";
+import { Competitors, compareLogs } from "./competitors.ts";
 import { LeaderSearch } from "./leader-search.ts";
 import type { Leadership } from "./leadership.ts";
 import type { ReplicaSettings } from "./settings.ts";
@@ -20,7 +20,7 @@ export class Elections {
   readonly #timeouts: Timeouts;
 
   readonly #search: LeaderSearch;
-  readonly #rivals: Rivals;
+  readonly #competitors: Competitors;
   /** No election starts before this time, because the other replicas may not be up yet (see quietMs). */
   #quietUntil: number;
   /** The fraction of a tick that Raft has not been given yet. */
@@ -42,7 +42,7 @@ export class Elections {
     this.#leadership = leadership;
     this.#timeouts = timeouts;
     this.#search = new LeaderSearch(settings, new Prng(`${seed}/search`), timeouts);
-    this.#rivals = new Rivals(timeouts);
+    this.#competitors = new Competitors(timeouts);
     this.#quietUntil = isFirstStart ? now + settings.quietMs : now;
     this.#search.begin(this.#quietUntil); // no leader is known yet, so look for one as soon as the quiet period ends
   }
@@ -70,7 +70,7 @@ export class Elections {
 
   heardFromLeader(now: number): void {
     this.#search.end(now);
-    this.#rivals.forget();
+    this.#competitors.forget();
   }
 
   /** Ends the search, because this replica has become the leader. */
@@ -88,7 +88,7 @@ export class Elections {
   step(message: Message, now: number): void {
     if (message.type === "PreVoteResponse" && message.voteGranted && this.#givesWay(now)) return;
     this.#node.step(message, now);
-    if (message.type === "PreVote" || message.type === "RequestVote") this.#rivals.hear(message, this.#node, now);
+    if (message.type === "PreVote" || message.type === "RequestVote") this.#competitors.hear(message, this.#node, now);
     // A candidate with an older log won't get our vote. It suspects the leader, so check, and campaign if necessary.
     const isOutdated = message.type === "PreVote" && compareLogs(message, this.#node) < 0;
     if (isOutdated && this.#node.role !== "leader" && !this.#search.hasJustEnded(now)) this.searchLeader(now);
@@ -117,6 +117,6 @@ export class Elections {
   /** Whether this replica suspends its own campaign while another replica's election is in progress. */
   #givesWay(now: number): boolean {
     const { role } = this.#node;
-    return (role === "follower" || role === "pre-candidate") && this.#rivals.mustGiveWay(now);
+    return (role === "follower" || role === "pre-candidate") && this.#competitors.mustGiveWay(now);
   }
 }

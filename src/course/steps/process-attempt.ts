@@ -45,11 +45,11 @@ export async function attemptOnProcesses(step: Step, options: AttemptOptions): P
   const isCancelled = () => signal.aborted;
   const protocol = protocolOf(step);
   const lines = protocol.newLines?.();
-  const doubt = () => lines?.doubt();
+  const caveat = () => lines?.caveat();
   const trace: TraceEvent[] = [];
   const host = new ProcessHost(
     { ...options, observe, lines, traced: (event) => trace.push(event) },
-    (observers) => new StepWorld<Buffer>(step, { seed, attempt: options.attempt, isCancelled, doubt, ...observers }),
+    (observers) => new StepWorld<Buffer>(step, { seed, attempt: options.attempt, isCancelled, caveat, ...observers }),
   );
   const config = { name: step.name, step: step.name, replicas: STEP_REPLICAS };
   const { replicas, clients } = protocol;

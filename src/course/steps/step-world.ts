@@ -38,7 +38,7 @@ export interface StepWorldOptions extends WorldObservers {
   /** Called on every tick. A cancelled attempt ends as not staged. */
   readonly isCancelled?: () => boolean;
   /** Returns a reason if a leader may have gone undetected. A lack of progress then counts as not staged. */
-  readonly doubt?: () => string | undefined;
+  readonly caveat?: () => string | undefined;
 }
 
 /** Relays the replicas' messages and runs the step's script, for one attempt. */
@@ -48,7 +48,7 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   readonly verdicts = new Verdicts();
   readonly #clock = new StepClock();
   readonly #protocol: StepProtocol;
-  readonly #leaderCaveat: StepWorldOptions["doubt"];
+  readonly #leaderCaveat: StepWorldOptions["caveat"];
   readonly #traffic: Traffic;
   readonly #network: CourseNetwork<Packet>;
   readonly #client: StepClient<Packet>;
@@ -62,10 +62,10 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   #hasInvalidMessage = false;
   #result: Pick<Attempt, "outcome" | "observed"> | undefined;
 
-  constructor(step: Step, { seed, attempt = 1, isCancelled, doubt, observe, observeMessage }: StepWorldOptions) {
+  constructor(step: Step, { seed, attempt = 1, isCancelled, caveat, observe, observeMessage }: StepWorldOptions) {
     const protocol = protocolOf(step);
     this.#protocol = protocol;
-    this.#leaderCaveat = doubt;
+    this.#leaderCaveat = caveat;
     this.fleet = new Fleet(protocol.replicas, (sending) => this.#holdUntilHello(sending));
     this.#traffic = new Traffic(protocol.replicas);
     const { fleet, counts } = this;

@@ -1,12 +1,12 @@
-// Detects a "rival": another cluster that also counts this machine as its member. Only one of the two clusters may pass
-// its readiness checks.
+// Detects a conflicting cluster: another cluster that also counts this machine as its member. Only one of the two
+// clusters may pass its readiness checks.
 //
 // Problem: members 1, 2 and 3 are behind one load balancer. A backup is restored on 1 alone, as a single-member
 // cluster. Members 2 and 3 still have a quorum, and list 1 as a member that is down. Clients would see two sets of
 // data.
 //
 // Idea: a member isn't ready while another cluster lists its name and URL, has a leader, and has more running voters.
-// Two members that were each started with --force-new-cluster no longer list each other. They are rivals all the same
+// Two members that were each started with --force-new-cluster no longer list each other. They conflict all the same
 // if they share a cluster id, and have each other in --initial-cluster.
 import { type ClusterEpoch, isSameEpoch, peerClusterId } from "./epoch.ts";
 import { type Peer, sharesUrl } from "./peer.ts";
@@ -24,7 +24,7 @@ export interface Claimed extends Peer, ClusterEpoch {
  * Returns the response of a peer whose cluster takes precedence over this member's, if there is one. In `answers`,
  * `isSeed` means that the peer and this member have each other in --initial-cluster.
  */
-export function findRival(self: Claimed, answers: readonly PeerAnswer[]): MemberAnswer | undefined {
+export function findConflictingCluster(self: Claimed, answers: readonly PeerAnswer[]): MemberAnswer | undefined {
   return membersAmong(answers).find(({ peer, report }) => {
     // The peer lists this member with an empty name if it has never started in the peer's cluster.
     const listsSelf = report.members.some((member) => sharesUrl(member, self) && [self.name, ""].includes(member.name));

@@ -4,9 +4,9 @@
 // so it bootstraps an empty cluster, and acknowledges writes that 2 and 3 never see. The same happens if its volume is
 // rolled back to when it was alone, if a backup is restored on 1 alone, or if 1 is started with --force-new-cluster.
 //
-// Idea: 1 knows no peers, but 2 and 3 still announce themselves to it, because they miss it. Each announcement carries a
-// claim, which describes the sender's cluster. Any cluster can list an address by mistake, so a claim counts only if the
-// data of both clusters has a common origin, and if the recipient has really run in the sender's cluster.
+// Idea: 1 knows no peers, but 2 and 3 still announce themselves to it, because they miss it. Each announcement carries
+// a claim, which describes the sender's cluster. Any cluster can list an address by mistake, so a claim counts only if
+// the data of both clusters has a common origin, and if the recipient has really run in the sender's cluster.
 //
 // The claim is part of the announcement, so that a caller on an open peer port cannot make a member request a URL.
 import type { MemberId } from "../../base/index.ts";
@@ -29,7 +29,9 @@ export interface ClusterClaim extends Lineage {
   readonly isSoleVoter: boolean;
   /** Whether the sender is the leader, or is connected to it. */
   readonly hasLeader: boolean;
-  /** The ID under which the recipient has run in the sender's cluster. Undefined if it is not listed, or never started. */
+  /**
+   * The ID under which the recipient has run in the sender's cluster. Undefined if it is not listed, or never started.
+   */
   readonly recipientId?: MemberId | undefined;
 }
 
@@ -78,7 +80,7 @@ function originsOf({ clusterId, restoredFrom, backup }: Lineage): readonly (bigi
 
 /**
  * Two members that were restored or forced separately don't list each other, but their flags do. Both apply this rule,
- * so exactly one of them has split. The order is the same as in `findRival`.
+ * so exactly one of them has split. The order is the same as in `findConflictingCluster`.
  */
 function losesTie(self: ClaimRecipient, claim: ClusterClaim): boolean {
   const areRecoveredAlone = [self, claim].every((member) => member.isSoleVoter && isRecovered(member));

@@ -27,7 +27,7 @@ function stage({ isPermitted = true } = {}) {
     observer.applied?.(incrementOf("n"), { type: "increment", revision: 2, value: ++count, lease: 0n });
     swap({ operand });
   };
-  const wait = (key = "n") => holds.before(undefined).roomFor(incrementOf(key));
+  const wait = (key = "n") => holds.before(undefined).waitToPropose(incrementOf(key));
   return { time, holds, swap, conflict, wait };
 }
 

@@ -68,10 +68,10 @@ export class IncrementHolds {
   /** Returns a gate at which an increment waits for at most one hold, before it continues to the `next` gate. */
   before(next: WriteGate | undefined): WriteGate {
     return {
-      roomFor: (command) => {
+      waitToPropose: (command) => {
         const hold = command.type === "increment" ? this.#find(command.request.key)?.hold : undefined;
-        if (hold?.isActive) return hold.ended().then(() => next?.roomFor(command));
-        return next?.roomFor(command);
+        if (hold?.isActive) return hold.ended().then(() => next?.waitToPropose(command));
+        return next?.waitToPropose(command);
       },
       refused: (command) => next?.refused(command),
     };

@@ -95,7 +95,9 @@ export interface RunPlan {
   readonly largeBatches: number;
   /** The number of members that the operator replaces. */
   readonly replacements: number;
-  /** If defined, the members compact automatically with this retention, and workloads/retention.ts replaces the apps. */
+  /**
+   * If defined, the members compact automatically with this retention, and workloads/retention.ts replaces the apps.
+   */
   readonly retentionMs: number | undefined;
   readonly faultsMs: number;
   readonly apps: readonly AppPlan[];

@@ -13,7 +13,7 @@
 // - forced: started with --force-new-cluster.
 // - split member: the only voter of a second cluster with the same origin. See split-members.ts.
 // - copy: a clone of a machine, or of its configuration.
-// - budget: the limit on automatic repairs. room: free disk space. sound: healthy.
+// - budget: the limit on automatic repairs. sound: healthy.
 // - episode: a scripted fault scenario.
 import { CONNECTION_FAULTS } from "../engine/index.ts";
 
@@ -175,9 +175,9 @@ const EXCLUSIONS = [
   "excluded: a member removed before all seeds have connected",
   // A second cluster with a new ID is bootstrapped, and the two stay separate.
   "excluded: all seeds wiped, the other members down or cut off",
-  // A second cluster that need not stop serving: it was forced despite a leader, other hosts have joined it, or the real
-  // cluster has no leader or no longer lists it. Or a member was rolled back to an earlier epoch. The operator empties
-  // the data directory.
+  // A second cluster that need not stop serving: it was forced despite a leader, other hosts have joined it, or the
+  // real cluster has no leader or no longer lists it. Or a member was rolled back to an earlier epoch. The operator
+  // empties the data directory.
   "excluded: a directory of another cluster or epoch",
   // Until then, the member looks like a real single-member cluster. These writes are lost when it is replaced.
   "excluded: writes to a split member before its cluster reaches it",

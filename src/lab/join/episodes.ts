@@ -45,7 +45,9 @@ interface EpisodeContext {
   readonly other: JoinMachine;
 }
 
-/** `needsInitialMembers` excludes a cluster that has grown, whose first member would bootstrap again instead of exiting. */
+/**
+ * `needsInitialMembers` excludes a cluster that has grown, whose first member would bootstrap again instead of exiting.
+ */
 const EPISODES = [
   { play: injectLinkFaults, hostsMin: 2 },
   { play: partitionForLong, hostsMin: 2 },

@@ -1,6 +1,6 @@
 // Simulates an operator during recovery. The operator handles only the cases that need manual intervention according to
-// docs/guarantees.md. Each intervention is recorded as an exclusion, except for two procedures whose outcome is checked:
-// replacing a split member that has stopped serving, and replacing a member without `auto`.
+// docs/guarantees.md. Each intervention is recorded as an exclusion, except for two procedures whose outcome is
+// checked: replacing a split member that has stopped serving, and replacing a member without `auto`.
 import { type Peer, sharesUrl } from "../../db/join/index.ts";
 import { DATA_LAYOUT, peerUrlOf } from "../engine/index.ts";
 import { RuleBroken } from "../simulator/index.ts";
@@ -10,7 +10,7 @@ import { awaitRecovery } from "./recovery.ts";
 import { isSoleVoter } from "./split-members.ts";
 import type { JoinStage } from "./stage.ts";
 
-/** The time allowed for detecting a rival cluster: reconnecting, receiving its announcement, and querying it. */
+/** The time allowed for detecting a conflicting cluster: reconnecting, receiving its announcement, and querying it. */
 const CONFLICT_DETECTION_MS_MAX = 12_000;
 /**
  * How long to wait for a leader. After a restart, the first election waits 10 s for the split member. The cluster may
@@ -51,7 +51,7 @@ function* awaitUnready(stage: JoinStage): Generator<void, void> {
   const sinceMs = stage.nowMs;
   const foreign = stage.machines.filter(({ directory }) => directory.isForeign);
   for (const machine of foreign) {
-    for (let leaderSinceMs = sinceMs; !machine.server?.member?.peers.hasRival; yield) {
+    for (let leaderSinceMs = sinceMs; !machine.server?.member?.peers.hasConflict; yield) {
       const leader = stage.leaderOf()?.member?.replicated.replica;
       if (leader === undefined) leaderSinceMs = stage.nowMs;
       if (leader === undefined && stage.nowMs - sinceMs > LEADERLESS_MS_MAX) return;

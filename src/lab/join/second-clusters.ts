@@ -56,8 +56,8 @@ export function* split(
 }
 
 /**
- * Starts a majority with empty disks while the survivors are down or unreachable. Without `auto`, it bootstraps a second
- * cluster with the same cluster ID and member IDs. The survivors then return, and must keep their data. Once the
+ * Starts a majority with empty disks while the survivors are down or unreachable. Without `auto`, it bootstraps a
+ * second cluster with the same cluster ID and member IDs. The survivors then return, and must keep their data. Once the
  * majority has its original disks again, the cluster must continue with every acknowledged write.
  */
 export function* bootstrapAgain(scene: EpisodeContext): VirtualWait {
@@ -108,7 +108,9 @@ export function* bootstrapAgain(scene: EpisodeContext): VirtualWait {
   for (const machine of stage.machines) requireKeys(machine, keys);
 }
 
-/** Restarts all members without the checks of Raft's invariants, which cannot tell two clusters with equal IDs apart. */
+/**
+ * Restarts all members without the checks of Raft's invariants, which cannot tell two clusters with equal IDs apart.
+ */
 function* restartUnchecked(scene: EpisodeContext): VirtualWait {
   const { stage, random, minority } = scene;
   const identity = identityOn(minority[0]);

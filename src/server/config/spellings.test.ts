@@ -156,11 +156,11 @@ test("values with ~, quotes, whitespace or $VARIABLE are kept literally, with a 
   assert.match(warnings.join(), /^data-dir in FILE is "~\/keelson": ~ is not expanded/);
   for (const word of ["--wal-dir=~bob/w", "--log-outputs=stderr, ~/log", "--peer-secret-file=~/s", "--access-log=~/a"])
     assert.match(load(word).warnings.join(), /~ is not expanded/, word);
-  const doubts = { "a\r": /"a\\r": the white space/, '"a"': /the quotes are part/, $HOSTNAME: /not expanded/ };
-  for (const [name, doubt] of Object.entries(doubts)) {
+  const expected = { "a\r": /"a\\r": the white space/, '"a"': /the quotes are part/, $HOSTNAME: /not expanded/ };
+  for (const [name, warning] of Object.entries(expected)) {
     const loaded = loadConfig([], { ETCD_NAME: name });
     assert.equal(loaded.config.name, name);
-    assert.match(loaded.warnings.join(), doubt);
+    assert.match(loaded.warnings.join(), warning);
   }
   assert.deepEqual(load("--data-dir=/a/~b", "--name=~a").warnings, []);
 });

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
-import { standingOf } from "../../db/join/index.ts";
+import { startModeOf } from "../../db/join/index.ts";
 import { DirectoryChangedError } from "./directory-watch.ts";
 import { identityText, type MemberIdentity, readIdentity } from "./identity-file.ts";
 import { MemberRecord } from "./member-record.ts";
@@ -33,13 +33,13 @@ test("a member that restarts before its first catch-up still has to catch up", (
 test("--force-new-cluster applies once while it stays set, and again after a start without it", () => {
   const { open } = created();
   const flags = { initialClusterState: "new", initialAdvertisePeerUrls: [], initialCluster: [] } as const;
-  const standings = [true, true, false, true].map((forceNewCluster) => {
+  const modes = [true, true, false, true].map((forceNewCluster) => {
     const record = open();
-    const standing = standingOf(record.identity, { ...flags, forceNewCluster });
+    const mode = startModeOf(record.identity, { ...flags, forceNewCluster });
     record.openedLog({ forced: forceNewCluster });
-    return standing;
+    return mode;
   });
-  assert.deepEqual(standings, ["forcing", "restart", "restart", "forcing"]);
+  assert.deepEqual(modes, ["forcing", "restart", "restart", "forcing"]);
 });
 
 test("MemberRecord.started and beganForcing report each cleared status flag once", () => {

@@ -1,17 +1,20 @@
-// Detects a rival: another cluster that also lists this member, and takes precedence over the member's own cluster.
-// db/join/conflicting-cluster.ts defines the precedence.
+// Detects a conflicting cluster: another cluster that also lists this member, and takes precedence over the member's
+// own cluster. db/join/conflicting-cluster.ts defines the precedence.
 import type { Clock, Timer } from "../../base/index.ts";
-import { type Claimed, findRival, type Peer, type PeerReport, sharesUrl } from "../../db/join/index.ts";
+import { type Claimed, findConflictingCluster, type Peer, type PeerReport, sharesUrl } from "../../db/join/index.ts";
 import { type EventLog, idText } from "../../db/member/index.ts";
 
 const INTERVAL_MS = 500;
-/** A conflict persists for this long after the rival's last response, so that it survives elections and restarts. */
+/**
+ * A conflict persists for this long after the other cluster's last response, so that it survives elections and
+ * restarts.
+ */
 const CONFLICT_EXPIRY_MS = 10_000;
 /** How long an announcement or a polling result stays valid. */
 const RECENT_MS = 5000;
 const ANNOUNCERS_MAX = 16;
 
-interface RivalWatchPorts {
+interface ConflictWatchPorts {
   readonly clock: Clock;
   readonly log: Pick<EventLog, "info" | "error">;
   /** Returns this member's state, or undefined while it has no leader, in which case it is not ready anyway. */
@@ -22,21 +25,21 @@ interface RivalWatchPorts {
   readonly ask: (peer: Peer) => Promise<PeerReport | undefined>;
 }
 
-export class RivalWatch {
-  readonly #ports: RivalWatchPorts;
+export class ConflictWatch {
+  readonly #ports: ConflictWatchPorts;
   readonly #timer: Timer;
   #announcers: readonly { readonly peer: Peer; readonly atMs: number }[] = [];
   #pendingPoll: Promise<void> | undefined;
   #lastPollMs = Number.NEGATIVE_INFINITY;
-  #rival: { readonly clusterId: bigint; readonly atMs: number } | undefined;
+  #conflict: { readonly clusterId: bigint; readonly atMs: number } | undefined;
 
-  constructor(ports: RivalWatchPorts) {
+  constructor(ports: ConflictWatchPorts) {
     this.#ports = ports;
     this.#timer = ports.clock.every(INTERVAL_MS, () => void this.#poll());
   }
 
-  get hasRival(): boolean {
-    return this.#rival !== undefined;
+  get hasConflict(): boolean {
+    return this.#conflict !== undefined;
   }
 
   /**
@@ -45,7 +48,7 @@ export class RivalWatch {
    */
   async conflict(): Promise<string | undefined> {
     if (this.#ports.clock.now() - this.#lastPollMs > RECENT_MS) await this.#poll();
-    return this.#rival && `another cluster (${idText(this.#rival.clusterId)}) with a leader claims this member`;
+    return this.#conflict && `another cluster (${idText(this.#conflict.clusterId)}) with a leader claims this member`;
   }
 
   /** A member of another cluster has announced itself to this one. */
@@ -96,18 +99,18 @@ export class RivalWatch {
     );
     const [localMember, atMs] = [self(), clock.now()];
     if (localMember !== undefined && peers.length > 0) this.#lastPollMs = atMs;
-    const rival = localMember && findRival(localMember, answers);
-    if (rival !== undefined) {
-      const { clusterId } = rival.report;
-      if (this.#rival === undefined)
+    const conflicting = localMember && findConflictingCluster(localMember, answers);
+    if (conflicting !== undefined) {
+      const { clusterId } = conflicting.report;
+      if (this.#conflict === undefined)
         log.error(
-          { cluster: idText(clusterId), peer: `${rival.peer.name}=${rival.peer.peerUrls.join()}` },
+          { cluster: idText(clusterId), peer: `${conflicting.peer.name}=${conflicting.peer.peerUrls.join()}` },
           "not ready: another cluster claims this member, and has a leader and at least as many running voters. To join it, restart this member with an empty data directory. To keep this member's data instead, stop that cluster's members, and restart them with empty data directories",
         );
-      this.#rival = { clusterId, atMs };
-    } else if (this.#rival !== undefined && atMs - this.#rival.atMs > CONFLICT_EXPIRY_MS) {
+      this.#conflict = { clusterId, atMs };
+    } else if (this.#conflict !== undefined && atMs - this.#conflict.atMs > CONFLICT_EXPIRY_MS) {
       log.info("no other cluster claims this member any more");
-      this.#rival = undefined;
+      this.#conflict = undefined;
     }
   }
 }

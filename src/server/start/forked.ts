@@ -4,7 +4,7 @@ import { type Clock, shellWords } from "../../base/index.ts";
 import { idText, sleep } from "../../db/member/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import { dataLayout, type MemberIdentity } from "../identity/index.ts";
-import { DOUBTS } from "./voting-blockers.ts";
+import { VOTING_BLOCKERS } from "./voting-blockers.ts";
 import { type Wait, type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 const POLL_MS = 1000;
@@ -42,7 +42,7 @@ export function forkedWait(config: StartConfig, { memberId }: MemberIdentity): W
     step: "its log has diverged from the cluster's; manual intervention is required",
     peers: "",
     message: [
-      `the log has diverged: ${DOUBTS.forked}, for example after restoring volumes from snapshots of different ages.`,
+      `the log has diverged: ${VOTING_BLOCKERS.forked}, for example after restoring volumes from snapshots of different ages.`,
       "This member may hold the only copy of acknowledged writes, so it neither serves nor votes, and is not replaced automatically.",
       `To save its data, stop it and run "keelson snapshot save forked.db ${directories}".`,
       `To keep the cluster's data, run "keelson member remove ${id}" with the --endpoints of another member${rejoining}.`,

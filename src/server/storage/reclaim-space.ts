@@ -32,12 +32,12 @@ const STORED_FACTOR = 1.5;
 
 interface DiskState {
   /** False if the store has no space for the unapplied log entries, so that a normal startup would fail. */
-  readonly hasRoom: boolean;
+  readonly hasSpace: boolean;
   /** Whether the disk would be nearly full even without the store, so that no compaction can help. */
   readonly isFilledByOthers: boolean;
 }
 
-const NO_KNOWN_SHORTAGE: DiskState = { hasRoom: true, isFilledByOthers: false };
+const NO_KNOWN_SHORTAGE: DiskState = { hasSpace: true, isFilledByOthers: false };
 
 /** Reclaims disk space if less than RESERVE_BYTES is free. It leaves a file error for the startup to report. */
 export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "warn">): Promise<DiskState> {
@@ -52,7 +52,7 @@ export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "
     const bytes = freeBytes(layout.store);
     if (bytes > bytesBefore)
       log.warn({ bytesBefore, bytes }, "the disk is nearly full; compacted the log to reclaim space");
-    return { hasRoom: bytes >= neededBytes, isFilledByOthers: bytes + storeBytes < RESERVE_BYTES };
+    return { hasSpace: bytes >= neededBytes, isFilledByOthers: bytes + storeBytes < RESERVE_BYTES };
   } catch (error) {
     const kinds = [StorageError, CorruptionError, IncompatibleError, StoreTooLargeError, ServerConfigError];
     if (!isSystemError(error) && !kinds.some((kind) => error instanceof kind)) throw error;

@@ -88,12 +88,12 @@ export class ClusterView {
     const { store } = member.watchable;
     const { dbSize, quotaBytes } = member.status();
     activity.observe(replica);
-    const standing = activity.roleChanges.at(-1);
-    if (standing === undefined) throw new Error("Activity.observe did not record a role");
+    const roleChange = activity.roleChanges.at(-1);
+    if (roleChange === undefined) throw new Error("Activity.observe did not record a role");
     return {
       now: monotonicMs(),
       run: this.#runId,
-      standing,
+      standing: roleChange,
       commitIndex: replica.commitIndex,
       appliedIndex: replica.appliedIndex,
       lastIndex: replica.lastIndex,

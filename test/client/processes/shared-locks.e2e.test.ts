@@ -15,7 +15,7 @@ import { skipWithout } from "../../support/system-programs.ts";
 const NAME = "election/shared";
 
 /** Each waits for the lock, and resolves with the function that releases it. */
-const RIVALS = [
+const CONTENDERS = [
   { name: "etcdctl lock", skip: skipWithout("etcdctl"), acquire: byEtcdctl },
   { name: "an election of etcd3", skip: false, acquire: byEtcd3 },
   { name: `the client of ${LAST_RELEASE}`, skip: skipWithoutRelease(LAST_RELEASE), acquire: byRelease },
@@ -31,7 +31,7 @@ for (const product of PRODUCTS) {
     });
     after(() => cluster?.stop());
 
-    for (const { name, skip, acquire } of RIVALS) {
+    for (const { name, skip, acquire } of CONTENDERS) {
       test(`${name} and client.lock wait for each other`, { skip }, async () => {
         await using client = new Client({ endpoints: cluster.endpoints });
         const awaitKeys = (count: number) =>

@@ -406,12 +406,12 @@ const POINTER_WRITES: Record<string, (client: Client, change: () => Promise<stri
 for (const [method, write] of Object.entries(POINTER_WRITES)) {
   testOnStage(`a retried ${method} of an integer follows a release, and the writes behind it`, async (stage) => {
     const { other: client } = stage;
-    const rival = stage.program().client;
+    const contender = stage.program().client;
     const lock = await client.lock("name");
     const calls: Promise<unknown>[] = [];
     let attempts = 0;
     await write(client, async () => {
-      if (++attempts <= 3) await rival.put("pointer", "1");
+      if (++attempts <= 3) await contender.put("pointer", "1");
       else calls.push(increments(client, 1000), lock.release(), client.put("target", ""));
       return "2";
     });

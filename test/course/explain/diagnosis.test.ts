@@ -235,9 +235,9 @@ test("the timeline shows a partitioned leader as the leader of its old term, des
     run.events.filter((event) => event.at < 5000 || !("from" in event) || ![event.from, event.to].includes("0000")),
   );
   recording.complete();
-  const standing = (replica: string) =>
+  const role = (replica: string) =>
     `${recording.lane(replica).at(6000)?.role} ${recording.lane(replica).at(6000)?.term}`;
-  assert.deepEqual(["0000", "0002", "0003"].map(standing), ["leader 1", "follower 2", "leader 2"]);
+  assert.deepEqual(["0000", "0002", "0003"].map(role), ["leader 1", "follower 2", "leader 2"]);
 });
 
 test("a recording that skips retries stays small in a redirect loop, and gives the same diagnosis", () => {

@@ -30,7 +30,7 @@ const RECOGNIZED: readonly Encoding[] = [
   [{ status: "granted" }, { status: "not granted" }],
 ];
 
-/** 0000 beats two rivals. Its first and last replies are their rejections. */
+/** 0000 beats two competitors. Its first and last replies are their rejections. */
 function contested([yes, no]: Encoding, { votesTwice = false } = {}): Run {
   const run = new Run();
   const candidates = REPLICAS.slice(0, 3);

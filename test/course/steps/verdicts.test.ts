@@ -81,7 +81,7 @@ test("a stuck attempt counts as not staged if a leader may have gone undetected"
     yield* cluster.sleep(0);
     failAsStuck("No leader.");
   });
-  const world = new StepWorld(step, { seed: "1", doubt: () => "The messages are unreadable." });
+  const world = new StepWorld(step, { seed: "1", caveat: () => "The messages are unreadable." });
   world.advance(0);
   const { outcome, observed } = world.attempt();
   assert.deepEqual([outcome, observed], ["not-staged", "The messages are unreadable. No leader."]);

@@ -26,7 +26,7 @@ function segmentsCreatedDuringPreallocation(freeBytes: number): number {
     isPreparing = false;
     backgroundDone(now);
   };
-  replica.setDiskSpace({ freeBytes, roomBytes: Number.POSITIVE_INFINITY });
+  replica.setDiskSpace({ freeBytes, headroomBytes: Number.POSITIVE_INFINITY });
   const prng = new Prng("sizes and pauses");
   for (let number = 0; number < PUTS; number++) {
     cluster.propose(leader, put(`k${number}`, "x".repeat(prng.pick([500, 2000, 5000]))));
@@ -78,7 +78,7 @@ test("a follower limits how far its log gets ahead of its store only if its disk
 function writeWithoutFollower(limits: { readonly logBytesMax?: number; readonly compactsUnderPressure?: boolean }) {
   const cluster = started({ limits: { snapshotCount: 10_000, keepEntries: 5000, ...limits } });
   const [leader, follower] = [leaderOf(cluster), followerOf(cluster)];
-  leader.replica.setDiskSpace({ freeBytes: 0, roomBytes: Number.POSITIVE_INFINITY });
+  leader.replica.setDiskSpace({ freeBytes: 0, headroomBytes: Number.POSITIVE_INFINITY });
   cluster.cutOff(follower.id);
   for (let number = 0; number < 40; number++) {
     cluster.propose(leader, put(`k${number}`, "x".repeat(SEGMENT_BYTES)));
@@ -108,7 +108,7 @@ function keepsSpare(snapshotCount: number): boolean {
   const cluster = started({ limits: { snapshotCount, keepEntries: snapshotCount / 2, diskLogBytesMin: 1 } });
   const leader = leaderOf(cluster);
   const wal = leader.replica["wal"];
-  leader.replica.setDiskSpace({ freeBytes: 0, roomBytes: Number.POSITIVE_INFINITY });
+  leader.replica.setDiskSpace({ freeBytes: 0, headroomBytes: Number.POSITIVE_INFINITY });
   const firstSegment = wal.tail.name;
   for (let number = 0; wal.tail.name === firstSegment || !wal.tail.isOnlySegment; number++) {
     assert.ok(number < PUTS, "the WAL is trimmed");

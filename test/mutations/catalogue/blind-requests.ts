@@ -28,7 +28,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     ],
   },
   {
-    name: "later-attempt-clears-doubt",
+    name: "later-attempt-clears-unknown-outcome",
     kind: "S",
     does: "a retry that definitely failed makes the client forget an earlier attempt with an unknown outcome",
     patches: [

@@ -1,6 +1,6 @@
 // Injected bugs in decisions that destroy something: revoking a lease, expiring a key, discarding log entries,
-// compacting the history and giving up a data directory. Most of them harm a client only by coincidence, so the simulator
-// checks the decision itself.
+// compacting the history and giving up a data directory. Most of them harm a client only by coincidence, so the
+// simulator checks the decision itself.
 import type { PlantedBug } from "../planted-bug.ts";
 import { memberBug } from "./member-bug.ts";
 

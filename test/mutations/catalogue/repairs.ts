@@ -54,7 +54,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     ],
   },
   {
-    name: "rival-ignored",
+    name: "conflicting-cluster-ignored",
     kind: "S",
     does: "a member stays ready although a larger cluster also lists it as a member",
     patches: [

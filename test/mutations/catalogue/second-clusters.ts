@@ -1,5 +1,5 @@
-// Injected bugs in the defences against a second cluster: the history ID, the check of a sole voter, and the wait for all
-// voters after a restart.
+// Injected bugs in the defences against a second cluster: the history ID, the check of a sole voter, and the wait for
+// all voters after a restart.
 import type { PlantedBug } from "../planted-bug.ts";
 
 const SPLIT = "src/db/join/split.ts";

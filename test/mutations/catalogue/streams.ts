@@ -1,5 +1,5 @@
-// Injected bugs in which a healthy member leaves a request on an open stream unanswered. Everything that the member does
-// send is correct.
+// Injected bugs in which a healthy member leaves a request on an open stream unanswered. Everything that the member
+// does send is correct.
 import type { PlantedBug } from "../planted-bug.ts";
 
 const SESSION = "src/db/api/services/watch/watch-session.ts";

@@ -150,8 +150,8 @@ export class ScenarioNode {
   #persistAndApply(ready: Ready): void {
     const { snapshot = this.#durable.snapshot, hardState = this.#durable.hardState } = ready;
     const first = ready.entries[0]?.index ?? Number.POSITIVE_INFINITY;
-    const standing = ready.snapshot === undefined ? this.#durable.entries.filter((entry) => entry.index < first) : [];
-    const entries = [...standing, ...ready.entries];
+    const kept = ready.snapshot === undefined ? this.#durable.entries.filter((entry) => entry.index < first) : [];
+    const entries = [...kept, ...ready.entries];
     this.#durable = { entries, ...(snapshot && { snapshot }), ...(hardState && { hardState }) };
     for (const message of ready.messagesAfterPersist) this.#world.send(message);
     this.#apply(ready);

@@ -1,5 +1,5 @@
-// Clusters that cannot upgrade one member at a time, or not at once: those of 0.5.0 and earlier, and those whose cluster
-// version has never risen. rolling-upgrade.e2e.test.ts has the ordinary case.
+// Clusters that cannot upgrade one member at a time, or not at once: those of 0.5.0 and earlier, and those whose
+// cluster version has never risen. rolling-upgrade.e2e.test.ts has the ordinary case.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { NEWEST_VERSION } from "../../../src/db/replica/index.ts";

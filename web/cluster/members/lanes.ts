@@ -58,16 +58,16 @@ function seenByOthers(state: ClusterState, id: string, { from, to }: { from: num
   const moments = [...new Set([begin, ...ends.filter((at) => at > begin)])].sort((a, b) => a - b);
   return moments.flatMap((at, index): Span[] => {
     const end = moments[index + 1] ?? to;
-    const standing = witness.standings.findLast((one) => one.at <= at);
-    if (standing === undefined || end <= at) return [];
+    const roleChange = witness.standings.findLast((one) => one.at <= at);
+    if (roleChange === undefined || end <= at) return [];
     const link = witness.links.findLast((one) => one.member === id && one.at <= at);
     // Before its first recorded change, a link had the opposite state, unless that change is the first connection after
     // a start.
     const next = witness.links.find((one) => one.member === id && one.at > at);
     const isConnected =
       link?.isConnected ?? (next === undefined || !next.isConnected || next.at - startedAt < INITIAL_CONNECT_MS);
-    const role = standing.leader === id ? "leader" : "follower";
-    return [{ from: at, to: end, role: isConnected ? role : "dead", term: standing.term }];
+    const role = roleChange.leader === id ? "leader" : "follower";
+    return [{ from: at, to: end, role: isConnected ? role : "dead", term: roleChange.term }];
   });
 }
 

@@ -20,5 +20,5 @@ export interface LineProtocol {
   /** Converts an event to this protocol's messages and terminology, for the log and trace files. */
   translateEvent(event: TraceEvent): TraceEvent;
   /** If the adapter may have failed to detect a leader, returns a sentence that explains why. */
-  doubt(): string | undefined;
+  caveat(): string | undefined;
 }

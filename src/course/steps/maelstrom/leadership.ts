@@ -54,7 +54,7 @@ export class Leadership {
   /**
    * Returns a warning if a leader may have gone undetected: no append was seen, and some messages were unrecognized.
    */
-  doubt(): string | undefined {
+  caveat(): string | undefined {
     if (this.#newestTerm !== undefined || this.#unknownTypes.size === 0) return undefined;
     const names = listText([...this.#unknownTypes].slice(0, LISTED_TYPES_MAX).map(quoted));
     return (

@@ -122,11 +122,11 @@ test("a node's inferred leader is the sender of the last current append, until t
 test("unrecognized message types produce a warning until an AppendEntries request is recognized", () => {
   const { lines, pass } = nodes();
   pass("n0", "n1", { type: "request_vote", term: 1 });
-  assert.equal(lines.doubt(), undefined);
+  assert.equal(lines.caveat(), undefined);
   pass("n0", "n1", { type: "m2", data: "AAEC" });
-  assert.match(lines.doubt() ?? "", /could not read the messages of type .*m2/);
+  assert.match(lines.caveat() ?? "", /could not read the messages of type .*m2/);
   pass("n0", "n1", { type: "heartbeat", term: 1 });
-  assert.equal(lines.doubt(), undefined);
+  assert.equal(lines.caveat(), undefined);
 });
 
 for (const [body, meaning] of [

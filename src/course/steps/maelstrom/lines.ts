@@ -78,8 +78,8 @@ export class MaelstromLines implements LineProtocol {
     return parsed && { parsed };
   }
 
-  doubt(): string | undefined {
-    return this.#leadership.doubt();
+  caveat(): string | undefined {
+    return this.#leadership.caveat();
   }
 
   translateEvent(event: TraceEvent): TraceEvent {

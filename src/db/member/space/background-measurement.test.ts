@@ -99,8 +99,8 @@ for (const [name, result] of [
 }
 
 test("a full disk rejects writes only with compaction under pressure", () => {
-  assert.equal(memberWith({ freeMib: 0 }).replica.space.hasRoom(1), true);
-  assert.equal(memberWith({ freeMib: 0, limitsWrites: true }).replica.space.hasRoom(1), false);
+  assert.equal(memberWith({ freeMib: 0 }).replica.space.hasSpace(1), true);
+  assert.equal(memberWith({ freeMib: 0, limitsWrites: true }).replica.space.hasSpace(1), false);
 });
 
 test("after a slow query, the first write to an idle member with little space waits without blocking", async () => {

@@ -14,9 +14,9 @@ function lone({ freeMib = 0, unusedMib = 0, unstoredMib = 0 }) {
     appendedBytes: 0,
     unstoredBytes: unstoredMib * MIB,
     logNeeds: { reserveBytes: 0, nextSegmentBytes: 0 },
-    given: { freeBytes: 0, roomBytes: 0 },
+    given: { freeBytes: 0, headroomBytes: 0 },
     members: () => [1],
-    setDiskSpace(given: { freeBytes: number; roomBytes: number }) {
+    setDiskSpace(given: { freeBytes: number; headroomBytes: number }) {
       this.given = given;
     },
   };
@@ -36,9 +36,9 @@ test("DiskSpace limits in-flight writes by the free disk space, regardless of un
 });
 
 test("DiskSpace admits one large write into pages freed by a deletion, although the file has not shrunk", () => {
-  assert.equal(lone({ freeMib: 8 }).replica.given.roomBytes, 0);
+  assert.equal(lone({ freeMib: 8 }).replica.given.headroomBytes, 0);
   const { space, replica } = lone({ freeMib: 8, unusedMib: 60 });
-  assert.equal(replica.given.roomBytes, 20 * MIB);
+  assert.equal(replica.given.headroomBytes, 20 * MIB);
   assert.equal(space.isBusy(1.5 * MIB), false);
   space.admitted(1.5 * MIB);
   assert.equal(space.isBusy(1), true);

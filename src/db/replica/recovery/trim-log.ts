@@ -23,6 +23,6 @@ export function* trimmingLog(id: NodeId, wal: Wal, { engine, store, initial }: R
     if (record !== undefined) yield record;
   }
   // With both options off, the only background work is the deletion of obsolete files.
-  const pruning = wal.background({ isMarkDue: false, hasRoom: false });
+  const pruning = wal.background({ isMarkDue: false, hasSpace: false });
   if (pruning !== undefined) yield pruning;
 }

@@ -45,7 +45,7 @@ const RETRY_TICKS = 10;
  */
 export class Quota {
   /** How much the store may still grow on disk. See Replica.setDiskSpace. */
-  diskRoomBytes = Number.POSITIVE_INFINITY;
+  diskHeadroomBytes = Number.POSITIVE_INFINITY;
   private readonly context: ReplicaContext;
   private readonly proposals: Proposals;
   private ticksUntilRetry = 0;
@@ -61,7 +61,7 @@ export class Quota {
     if (this.ticksUntilRetry > 0) this.ticksUntilRetry--;
     if (this.used.memory < OVERDRAWN_SHARE) this.overdrawnTicks = 0;
     if (!this.isMemoryFull || this.awaitsCompaction) return;
-    if (!this.expectsRoom) return this.raiseAlarm();
+    if (!this.expectsSpace) return this.raiseAlarm();
     // This count accumulates only from OVERDRAWN_SHARE on. At a lower usage, every tick resets it above.
     this.overdrawnTicks++;
     if (this.overdrawnTicks > OVERDRAWN_TICKS) this.raiseAlarm();
@@ -72,30 +72,30 @@ export class Quota {
    * `spareShare`, from 0 to 1, requires headroom: that share of the quota, of the memory limit and, on disk, of the
    * store's size.
    */
-  hasRoom(bytes: number, spareShare = 0): boolean {
+  hasSpace(bytes: number, spareShare = 0): boolean {
     const { quotaBytes, memoryBytesMax } = this.context.limits;
     const { sizeBytes } = this.context.watchable.store;
     const isQuotaReached = quotaBytes > 0 && sizeBytes + bytes >= (1 - spareShare) * quotaBytes;
-    const isDiskFull = bytes + spareShare * sizeBytes >= this.diskRoomBytes;
+    const isDiskFull = bytes + spareShare * sizeBytes >= this.diskHeadroomBytes;
     const spareBytesMin = spareShare * STORE_SHARE * memoryBytesMax;
     return !isQuotaReached && !isDiskFull && this.spareBytes > spareBytesMin;
   }
 
   /** Whether the store has used half of its quota, its memory or its disk, which has `freeBytes` left. */
   isShortOfSpace(freeBytes: number): boolean {
-    return !this.hasRoom(0, 1 / 2) || freeBytes < this.context.watchable.store.sizeBytes;
+    return !this.hasSpace(0, 1 / 2) || freeBytes < this.context.watchable.store.sizeBytes;
   }
 
   /** Whether less than a tenth of a limit is left, so that writes will soon have to wait for a compaction. */
   get isNearlyFull(): boolean {
-    return !this.hasRoom(0, 1 / 10);
+    return !this.hasSpace(0, 1 / 10);
   }
 
   /**
    * Whether automatic compaction (`compactsUnderPressure`) may still free space, because a compaction is running or
    * could be started. None can be started during a CORRUPT alarm.
    */
-  get expectsRoom(): boolean {
+  get expectsSpace(): boolean {
     const { limits, watchable, cluster } = this.context;
     const { store } = watchable;
     if (!limits.compactsUnderPressure) return false;
@@ -147,7 +147,7 @@ export class Quota {
   refusalOf(command: MemberCommand): "no-space" | "too-many-deletions" | undefined {
     if (this.deletesTooManyKeys(rangesDeletedBy(command))) return "too-many-deletions";
     const needed = spaceFor(command);
-    if (needed === 0 || this.hasRoom(needed)) return undefined;
+    if (needed === 0 || this.hasSpace(needed)) return undefined;
     this.raiseAlarm();
     return "no-space";
   }

@@ -113,9 +113,9 @@ function hasReplaced(newer: LeadershipSpan, older: LeadershipSpan): boolean {
 function electionReason(recording: Recording, leaderships: readonly LeadershipSpan[]): Reason | undefined {
   const minority = minorityLeader(recording, leaderships);
   if (minority !== undefined) return minority;
-  const rivals = twoLeaders(leaderships);
-  if (rivals === undefined) return undefined;
-  return doubleVote(recording) ?? rivals;
+  const competitors = twoLeaders(leaderships);
+  if (competitors === undefined) return undefined;
+  return doubleVote(recording) ?? competitors;
 }
 
 /** Explains a get that was served by a deposed leader, after a newer leader acknowledged the put. */

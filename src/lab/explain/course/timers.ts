@@ -265,7 +265,7 @@ function whyVotesWereMissing(
   }
   const terms = [...Map.groupBy(campaigns, ({ term }) => term).values()];
   const uncontestedTerms = terms.filter(
-    (rivals) => rivals.length === 1 && !withMajority.some(({ campaign }) => campaign === rivals[0]),
+    (competitors) => competitors.length === 1 && !withMajority.some(({ campaign }) => campaign === competitors[0]),
   );
   if (uncontestedTerms.length * 2 < terms.length)
     return { kind: "unknown", candidates: ["votes-withheld", "fixed-timeout"] };
@@ -302,8 +302,8 @@ function meanElectionIntervalMs(campaigns: readonly RecordedPeerMessage[], perio
 const REQUESTS_EXAMINED = 1000;
 
 /**
- * Reports that the replicas sent nothing but vote requests. A replica may ignore a rival in its own term, so at least
- * one request must have arrived well before its receiver reached that term.
+ * Reports that the replicas sent nothing but vote requests. A replica may ignore a competitor in its own term, so at
+ * least one request must have arrived well before its receiver reached that term.
  */
 export function unansweredVoteRequests({ peers, endedAt }: Recording): RuleFinding | undefined {
   if (!peers.every(isVoteRequest)) return undefined;

@@ -83,8 +83,8 @@ function detailOf(
     return say`${replica} still acts as the leader of term ${term ?? "?"}. ${other} has led term ${after.term ?? "?"} since ${seconds(at)}, and ${replica} does not know.`;
   }
   if (role === "leader") return say`${replica} leads, but had applied only the entries up to ${appliedIndex}.`;
-  const standing = leader === replica ? "considers itself the leader" : `follows ${leader}`;
-  return say`${replica} ${leader === undefined ? "knows of no leader" : standing}, and had applied only the entries up to ${appliedIndex}.`;
+  const belief = leader === replica ? "considers itself the leader" : `follows ${leader}`;
+  return say`${replica} ${leader === undefined ? "knows of no leader" : belief}, and had applied only the entries up to ${appliedIndex}.`;
 }
 
 function findStaleRead(recording: Recording, { violation, event }: BrokenRule): StaleRead | undefined {

@@ -33,8 +33,8 @@ export interface StreamScript<Request extends DescMessage, Response extends Desc
 }
 
 /**
- * Opens a stream, and sends random requests during the faults. Some streams are then cancelled, and the others stay open
- * until the faults have ended. The actor opens further streams until one has passed `requireResponses`.
+ * Opens a stream, and sends random requests during the faults. Some streams are then cancelled, and the others stay
+ * open until the faults have ended. The actor opens further streams until one has passed `requireResponses`.
  */
 export async function useStreamOnce<Request extends DescMessage, Response extends DescMessage>(
   actor: Actor,
