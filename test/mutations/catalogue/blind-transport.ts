@@ -144,7 +144,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
       {
         file: "src/db/adapters/peers/outgoing-lane.ts",
         find: "this.queue.writeTo(socket);",
-        replace: "this.queue.writeTo(socket);\n    this.silence?.heard();",
+        replace: "this.queue.writeTo(socket);\n    this.silentPings = 0;",
       },
     ],
   },
