@@ -35,5 +35,5 @@ export async function logClusterVersion(
     await sleep(clock, POLL_MS, signal);
     if (signal.aborted) return;
   }
-  log.info(`cluster version ${NEWEST_VERSION}: members that support an older version only are refused`);
+  log.info(`cluster version ${NEWEST_VERSION}`);
 }
