@@ -85,7 +85,7 @@ test("no control character of a trace reaches the terminal", async () => {
 test("no control character in a scenario or report reaches the terminal", async () => {
   const marked = JSON.stringify(`§${CONTROLS.join("§")}`).slice(1, -1);
   const scenario = readFileSync(
-    path.join(ROOT, "test/lab/simulator/replay/first-members-written-once.scenario"),
+    path.join(ROOT, "test/lab/simulator/replay/forwarded-batch-taken-twice.scenario"),
     "utf8",
   );
   writeFileSync(file, scenario.replace('"passes"', `{"oracle":"ghost","rule":"${marked}"}`));
