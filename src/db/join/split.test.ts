@@ -9,6 +9,7 @@ const EMPTY: ClaimRecipient = {
   isSoleVoter: true,
   knowsSender: false,
   isSenderInitialMember: false,
+  isFounder: false,
   isConfiguredForSender: false,
 };
 /** A member of the original cluster 5, in which the recipient has run. */
@@ -33,6 +34,14 @@ test("a member has split after a lost disk, a rollback, a restore or forcing, bu
     assert.equal(hasSplit(accident), true);
     assert.equal(hasSplit(accident, { recipientId: undefined }), false);
   }
+});
+
+test("a founder has run in any cluster with its ID, but a member that remains of several initial members has not", () => {
+  const addedAgain = { recipientId: undefined };
+  assert.equal(hasSplit({ isFounder: true }, addedAgain), true);
+  assert.equal(hasSplit({ isFounder: true, knowsSender: true }, addedAgain), false);
+  assert.equal(hasSplit({ isFounder: true }, { ...addedAgain, clusterId: 7n, restoredFrom: 5n }), false);
+  assert.equal(hasSplit({ isFounder: false }, addedAgain), false);
 });
 
 test("a claim counts only if the data has a common origin", () => {

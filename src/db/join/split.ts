@@ -42,6 +42,8 @@ export interface ClaimRecipient extends Lineage {
   readonly knowsSender: boolean;
   /** Whether the recipient's --initial-cluster lists the sender. */
   readonly isSenderInitialMember: boolean;
+  /** Whether the recipient has bootstrapped its cluster alone, so that the cluster ID derives from its flags only. */
+  readonly isFounder: boolean;
   /** Whether the recipient's flags describe the sender's cluster, although the cluster IDs may differ. */
   readonly isConfiguredForSender: boolean;
 }
@@ -49,7 +51,9 @@ export interface ClaimRecipient extends Lineage {
 /** Whether the recipient should belong to the sender's cluster, but runs in another one. */
 export function hasSplitFrom(self: ClaimRecipient, claim: ClusterClaim): boolean {
   if (!hasCommonOrigin(self, claim)) return false;
-  if (claim.recipientId === undefined) return losesTie(self, claim);
+  // A cluster with its founder's ID has run there, even if the founder has since been removed and added again.
+  const hasRunThere = claim.recipientId !== undefined || (self.isFounder && isSameEpoch(self, claim));
+  if (!hasRunThere) return losesTie(self, claim);
   // A lagging member may not know a new peer yet. A sole voter must, because nothing commits without it.
   if (isSameEpoch(self, claim) && (self.knowsSender || !self.isSoleVoter)) return false;
   // An operator restores or forces a member because its cluster has lost the quorum, so what remains of that cluster

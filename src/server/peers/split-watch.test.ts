@@ -14,6 +14,7 @@ const EMPTY: ClaimRecipient = {
   isSoleVoter: true,
   knowsSender: false,
   isSenderInitialMember: false,
+  isFounder: false,
   isConfiguredForSender: false,
 };
 const ORIGINAL: ClusterClaim = {

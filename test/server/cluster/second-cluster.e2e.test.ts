@@ -13,7 +13,7 @@ import {
   startAlone,
   stopAll,
 } from "../../support/cluster/accidents.ts";
-import { clientOf, createAuto, fetchText, read, wipe, write } from "../../support/cluster/auto-cluster.ts";
+import { clientOf, createAuto, fetchText, idsIn, read, wipe, write } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -75,6 +75,35 @@ describe("a second cluster", { concurrency: 2 }, () => {
     await startAlone(a);
     await growAndLeave(cluster);
     await wipe(a);
+    await assertNeverServes(a);
+  });
+
+  test("a lost disk is detected if the member changed its peer URL before the cluster grew", async () => {
+    await using cluster = await Cluster.create({ ...THREE, size: 2 });
+    const [a, b] = [cluster.member(0), cluster.member(1)];
+    const { peerUrl } = a;
+    const firstUrl = peerUrl.replace("127.0.0.1", "localhost");
+    a.addFlags(`--initial-advertise-peer-urls=${firstUrl}`, `--initial-cluster=${a.name}=${firstUrl}`);
+    await cluster.startMembers([a]);
+    await using client = clientOf(a);
+    await client.cluster.update((await idsIn(client))[a.name] ?? assert.fail(), [peerUrl]);
+    await a.stop();
+    a.addFlags(`--initial-advertise-peer-urls=${peerUrl}`);
+    await startAlone(a);
+    await addMember([a], b);
+    await wipe(a);
+    await assertNeverServes(a);
+  });
+
+  test("a lost disk is detected if the member is removed and added again, but keeps its old flags", async () => {
+    await using cluster = await Cluster.create(THREE);
+    const [a, b] = membersOfThree(cluster);
+    await startAlone(a);
+    await growAndLeave(cluster);
+    await wipe(a);
+    await removeMember(b, a);
+    await using client = clientOf(b);
+    await eventually("the addition", () => client.cluster.add([a.peerUrl]));
     await assertNeverServes(a);
   });
 

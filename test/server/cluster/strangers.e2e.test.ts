@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { describe, test } from "node:test";
 import {
+  addMember,
   assertUndisturbed,
   hasConflictMetric,
   membersOfThree,
@@ -64,6 +65,17 @@ describe("unrelated processes", { concurrency: 2 }, () => {
     await write(b, "k");
     await startAlone(a);
     await assertRestartsUndisturbed(a);
+  });
+
+  test("the first member of a grown cluster leaves it, and is reused for a database with another token", async () => {
+    await using cluster = await Cluster.create({ ...ONE, size: 2 });
+    const a = cluster.member(0);
+    await startAlone(a);
+    await addMember([a], cluster.member(1));
+    await wipe(a);
+    a.addFlags("--initial-cluster-token=new");
+    await startAlone(a);
+    await assertUndisturbed(a);
   });
 
   test("a majority of removed members starts from old volumes", async () => {
