@@ -18,10 +18,12 @@ test("a client side that requires certificates needs a TLS listener if other mac
   const admitsEveryone = /--listen-client-urls has no https:\/\/ URL, so http:\/\/0.0.0.0:1 would admit everyone/;
   assert.throws(listen("http://127.0.0.1:2,http://0.0.0.0:1"), admitsEveryone);
   assert.throws(listen("http://0.0.0.0:1", "--client-cert-auth", SECRET), admitsEveryone);
-  assert.throws(listen("http://0.0.0.0:1", "--listen-metrics-urls=https://0.0.0.0:2"), admitsEveryone);
+  const metrics = "--listen-metrics-urls=https://0.0.0.0:2";
+  assert.throws(listen("http://0.0.0.0:1", "--client-cert-auth", metrics), admitsEveryone);
+  assert.doesNotThrow(listen("http://0.0.0.0:1", metrics));
   assert.throws(listen("http://127.0.0.1:2", "--listen-client-http-urls=http://0.0.0.0:1"), admitsEveryone);
   assert.doesNotThrow(listen("http://0.0.0.0:1,https://0.0.0.0:1"));
-  assert.doesNotThrow(listen("http://localhost:1,http://[::1]:1", "--listen-metrics-urls=https://0.0.0.0:2"));
+  assert.doesNotThrow(listen("http://localhost:1,http://[::1]:1", "--client-cert-auth", metrics));
   assert.doesNotThrow(start(...CLIENT_TLS, "--listen-client-urls=http://0.0.0.0:1"));
 });
 

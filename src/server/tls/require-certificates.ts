@@ -26,7 +26,9 @@ export function requireCertificates(config: ServerConfig): void {
     throw new ServerConfigError(
       `--listen-peer-urls: cannot listen on ${peerUrl.url} for peers: there is no certificate; set --peer-cert-file and --peer-key-file, or --peer-auto-tls`,
     );
-  requireTlsListener(clients, config.listenClientUrls);
+  // Without --client-cert-auth, the CA may be meant only for the metrics port.
+  const protectsOnlyMetrics = metricsUrl !== undefined && config.security.clientIdentity === undefined;
+  if (!protectsOnlyMetrics) requireTlsListener(clients, config.listenClientUrls);
   if (config.security.peerSecretFile === undefined) requireTlsListener(peers, config.listenPeerUrls);
 }
 
