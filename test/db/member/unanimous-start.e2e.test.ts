@@ -30,15 +30,19 @@ async function restart(initialClusterState: "auto" | "new", count: number) {
   return result;
 }
 
-test("with --initial-cluster-state=auto, a restarted majority waits ten election timeouts for the third member", async () => {
-  const { ms, log } = await restart("auto", 2);
-  assert.ok(ms >= 10_000 && ms < 15_000, `${ms} ms`);
-  assert.match(log, /delays the election for up to 10 s after its start: no response from \w+, whose log may be newer/);
-});
+for (const state of ["auto", "new"] as const) {
+  test(`with --initial-cluster-state=${state}, a restarted majority waits ten election timeouts for the third member`, async () => {
+    const { ms, log } = await restart(state, 2);
+    assert.ok(ms >= 10_000 && ms < 15_000, `${ms} ms`);
+    assert.match(
+      log,
+      /delays the election for up to 10 s after its start: no response from \w+, whose log may be newer/,
+    );
+  });
 
-test("the first election is not delayed if all members restart, or with --initial-cluster-state=new", async () => {
-  for (const { ms, log } of [await restart("auto", 3), await restart("new", 2)]) {
+  test(`with --initial-cluster-state=${state}, the first election is not delayed if all members restart`, async () => {
+    const { ms, log } = await restart(state, 3);
     assert.ok(ms < 5000, `${ms} ms`);
     assert.doesNotMatch(log, /delays the election/);
-  }
-});
+  });
+}
