@@ -14,10 +14,10 @@ function delayMs(config: StartConfig, start: "first" | "restart", isSoleVoter = 
   return [...clock.timers][0]?.atMs ?? 0;
 }
 
-test("a sole voter that could have had peers listens for a second before it serves", () => {
-  assert.equal(delayMs(REACHABLE, "first"), 1000);
-  assert.equal(delayMs(REACHABLE, "restart"), 1000);
-  assert.equal(delayMs({ ...REACHABLE, initialClusterState: "auto" }, "restart"), 1000);
+test("a sole voter that could have had peers listens for announcements before it serves", () => {
+  assert.equal(delayMs(REACHABLE, "first"), 900);
+  assert.equal(delayMs(REACHABLE, "restart"), 900);
+  assert.equal(delayMs({ ...REACHABLE, initialClusterState: "auto" }, "restart"), 900);
 });
 
 test("no other member is delayed", () => {
