@@ -52,7 +52,9 @@ export class PrivateVolume implements AsyncDisposable {
   fill(leftBytes: number): void {
     const allocate = `fallocate -l ${this.freeBytes - leftBytes} volume/filler`;
     // The file's metadata also needs blocks, so the last blocks cannot be allocated in one step.
-    const exhaust = `${allocate} 2>&1 || cat /dev/zero 2>&1 >>volume/filler || [ $(stat -f -c %a volume) = 0 ]`;
+    // A running member may free blocks meanwhile, so the remainder is taken several times.
+    const takeRest = "cat /dev/zero 2>&1 >>volume/filler || [ $(stat -f -c %a volume) = 0 ]";
+    const exhaust = `${allocate} 2>&1 || ${takeRest} || ${takeRest} || ${takeRest}`;
     this.#run(leftBytes === 0 ? exhaust : allocate);
   }
 
