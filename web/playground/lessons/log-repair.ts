@@ -6,7 +6,7 @@ export const logRepair: Lesson = {
   name: "log-repair",
   title: "A leader in the minority",
   plan: {
-    seed: "1",
+    seed: "2",
     size: 5,
     acts: parseActions(
       "put:a3:k0:fig@900 cut:a1+a3@1100 put:a3:k0:kiwi@1200 put:a3:k1:plum@1410 put:a4:k0:lime@1900 heal:all@3000",

@@ -6,7 +6,7 @@ export const staleRead: Lesson = {
   name: "stale-read",
   title: "Reading from an old leader",
   plan: {
-    seed: "1",
+    seed: "2",
     size: 5,
     acts: parseActions("put:a3:k0:fig@900 pause:a3@1100 cut:a3@1100 put:a4:k0:lime@1900 resume:a3@2100 get:a3:k0@2120"),
   },
