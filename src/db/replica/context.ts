@@ -29,6 +29,7 @@ export interface ReplicaContext {
   readonly limits: ReplicaLimits;
   /** Requests to the leader are retried after this time without a response. */
   readonly retryMs: number;
+  readonly writesHistoryId: boolean;
   /** Returns the current cluster state. Do not keep the result: installing a snapshot replaces the object. */
   cluster(): ClusterState;
   /** Returns the current users and roles. Installing a snapshot replaces this object, too. */
