@@ -37,10 +37,11 @@ test("a member has split after a lost disk, a rollback, a restore or forcing, bu
 });
 
 test("a founder has run in any cluster with its ID, but a member that remains of several initial members has not", () => {
-  const addedAgain = { recipientId: undefined };
+  const addedAgain = { recipientId: undefined, listsRecipient: true };
   assert.equal(hasSplit({ isFounder: true }, addedAgain), true);
   assert.equal(hasSplit({ isFounder: true, knowsSender: true }, addedAgain), false);
   assert.equal(hasSplit({ isFounder: true }, { ...addedAgain, clusterId: 7n, restoredFrom: 5n }), false);
+  assert.equal(hasSplit({ isFounder: true }, { ...addedAgain, listsRecipient: false }), false);
   assert.equal(hasSplit({ isFounder: false }, addedAgain), false);
 });
 

@@ -29,6 +29,8 @@ export interface ClusterClaim extends Lineage {
   readonly isSoleVoter: boolean;
   /** Whether the sender is the leader, or is connected to it. */
   readonly hasLeader: boolean;
+  /** Whether a member of the sender's cluster has the recipient's peer URL. */
+  readonly listsRecipient?: boolean | undefined;
   /**
    * The ID under which the recipient has run in the sender's cluster. Undefined if it is not listed, or never started.
    */
@@ -52,8 +54,8 @@ export interface ClaimRecipient extends Lineage {
 export function hasSplitFrom(self: ClaimRecipient, claim: ClusterClaim): boolean {
   if (!hasCommonOrigin(self, claim)) return false;
   // A cluster with its founder's ID has run there, even if the founder has since been removed and added again.
-  const hasRunThere = claim.recipientId !== undefined || (self.isFounder && isSameEpoch(self, claim));
-  if (!hasRunThere) return losesTie(self, claim);
+  const isListedFounder = self.isFounder && claim.listsRecipient === true && isSameEpoch(self, claim);
+  if (claim.recipientId === undefined && !isListedFounder) return losesTie(self, claim);
   // A lagging member may not know a new peer yet. A sole voter must, because nothing commits without it.
   if (isSameEpoch(self, claim) && (self.knowsSender || !self.isSoleVoter)) return false;
   // An operator restores or forces a member because its cluster has lost the quorum, so what remains of that cluster

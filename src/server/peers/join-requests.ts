@@ -41,6 +41,7 @@ const claimSchema = z.object({
   memberId: decimalId,
   isSoleVoter: z.boolean(),
   hasLeader: z.boolean(),
+  listsRecipient: z.boolean().optional(),
   recipientId: decimalId.optional(),
 });
 const announcementSchema = peerSchema.extend({

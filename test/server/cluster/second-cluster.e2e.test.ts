@@ -78,11 +78,11 @@ describe("a second cluster", { concurrency: 2 }, () => {
     await assertNeverServes(a);
   });
 
-  test("a lost disk is detected if the member changed its peer URL before the cluster grew", async () => {
+  test("a lost disk is detected if the member left the default peer URL before the cluster grew", async () => {
     await using cluster = await Cluster.create({ ...THREE, size: 2 });
     const [a, b] = [cluster.member(0), cluster.member(1)];
     const { peerUrl } = a;
-    const firstUrl = peerUrl.replace("127.0.0.1", "localhost");
+    const firstUrl = "http://localhost:2380";
     a.addFlags(`--initial-advertise-peer-urls=${firstUrl}`, `--initial-cluster=${a.name}=${firstUrl}`);
     await cluster.startMembers([a]);
     await using client = clientOf(a);
