@@ -28,7 +28,9 @@ export const upgrades: Scenario = async (namespace, step) => {
     ids = await witness.verify();
     secret = await get(`secret/${NAME}-peers`, ".data");
     await release.apply("upgrade", { peers: { existingSecret: `${NAME}-peers` } });
-    await eventually("the first pod says why", () => namespace.logOf(`${NAME}-2`).includes("run 0.7.1 on all members"));
+    await eventually("the first pod says why", async () =>
+      (await namespace.kubectl("logs", `${NAME}-2`)).includes("run 0.7.1 on all members"),
+    );
     assert.deepEqual(release.pods.map(isReady), [true, true, false]);
     assert.deepEqual(await witness.verify(), ids);
   });

@@ -26,10 +26,12 @@ async function writeMany(member: MemberProcess): Promise<void> {
     await Promise.all(Array.from({ length: 200 }, () => client.put("busy", "")));
 }
 
-/** Writes a key that every member then has. */
+/** Writes a key that every member then has, also after a kill: a commit index reaches the disk with the next entry. */
 async function writePrecious({ members }: Cluster): Promise<void> {
-  await write(members[0] ?? assert.fail(), "precious");
-  for (const member of members) assert.equal(await read(member, "precious"), "1");
+  for (const key of ["precious", "next"]) {
+    await write(members[0] ?? assert.fail(), key);
+    for (const member of members) assert.equal(await read(member, key), "1");
+  }
 }
 
 async function assertKeptApart(survivor: MemberProcess, other: MemberProcess): Promise<void> {
