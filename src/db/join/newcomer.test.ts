@@ -22,6 +22,23 @@ test("a joining member ignores an announcement for another name, or with another
   assert.deepEqual(newcomer.peers, [peer]);
 });
 
+test("a cluster that was announced without a name is forgotten if it lists the URL under another name", () => {
+  const self = { id: 2n, name: "b", peerUrls: ["http://b"], seeds: [] };
+  const leader = { name: "a", peerUrls: ["http://a"] };
+  const peersAfter = (to: string | undefined, name: string) => {
+    const newcomer = new Newcomer(self, 0);
+    newcomer.announced({ ...leader, to });
+    const members = [{ id: 9n, name, peerUrls: self.peerUrls, clientUrls: [], isLearner: false }];
+    const report = { type: "member", clusterId: 7n, members, voters: [], isLeader: true, servesJoin: true } as const;
+    newcomer.decide(new Map(newcomer.peers.map((peer) => [peer, report])), 0);
+    return newcomer.peers;
+  };
+  assert.deepEqual(peersAfter(undefined, "other"), []);
+  assert.deepEqual(peersAfter(undefined, ""), [leader]);
+  assert.deepEqual(peersAfter(undefined, "b"), [leader]);
+  assert.deepEqual(peersAfter("b", "other"), [leader]);
+});
+
 test("a learner that has left, and has restarted since, still asks to join as a learner", () => {
   const leader = { name: "a", peerUrls: ["http://a"] };
   const self = { id: undefined, name: "l", peerUrls: ["http://l"], seeds: [leader], wasLearner: true };

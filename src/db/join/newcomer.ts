@@ -73,6 +73,8 @@ export class Newcomer {
   private isListedAsLearner: boolean;
   /** Whether the last round decided to start under the random id, after which this member no longer counts as empty. */
   private hasIdentity = false;
+  /** Whether this member knows its peers only through announcements that named no recipient. */
+  private isUnnamedRecipient = false;
 
   /** `now` is the time (ms) at which the peer port opened. */
   constructor(self: NewcomerOptions, now: number) {
@@ -121,7 +123,9 @@ export class Newcomer {
     // A member with old data recognizes its cluster by id (decision.ts), so it needn't compare tokens.
     const hasOldData = formerClusterId !== undefined;
     const isOwnCluster = hasOldData || !hasOtherToken;
-    if (to === name && isOwnCluster) this.heardOf(announcement);
+    if (to !== name || !isOwnCluster) return;
+    this.isUnnamedRecipient = announcement.to === undefined && (this.isUnnamedRecipient || this.known.length === 0);
+    this.heardOf(announcement);
   }
 
   /** Adds a peer to those that are polled, unless one of its URLs is already known. */
@@ -141,9 +145,12 @@ export class Newcomer {
       .filter((report) => former === undefined || isSameEpoch(report, former))
       .flatMap((report) => report.members);
     for (const member of members) this.heardOf(member);
-    // Remember the learner role, because the leader forgets it when it removes the former id.
     const ownEntries = members.filter((member) => member.id === former?.memberId || sharesUrl(member, self));
-    if (ownEntries.some((member) => member.isLearner)) this.isListedAsLearner = true;
+    // A lagging sender may not know the name of the member that had this address, and that it was announcing itself to.
+    const hasOtherName = ownEntries.some(({ name }) => name !== "" && name !== self.name);
+    if (this.isUnnamedRecipient && former === undefined && hasOtherName) this.known.length = 0;
+    // Remember the learner role, because the leader forgets it when it removes the former id.
+    else if (ownEntries.some((member) => member.isLearner)) this.isListedAsLearner = true;
     const { decision, seen } = decideStart(
       {
         ...self,
