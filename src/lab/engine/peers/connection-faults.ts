@@ -5,7 +5,7 @@
 import { type Prng, unreachable } from "../../../base/index.ts";
 import type { VirtualSocket } from "../socket.ts";
 import type { FirewallRule, PeerNetwork } from "./peer-network.ts";
-import type { TransportJudge } from "./transport-judge.ts";
+import { SILENCE_MS_MAX, type TransportJudge } from "./transport-judge.ts";
 
 /** The kinds of faults. These strings are also the names of coverage counters. */
 export const CONNECTION_FAULTS = [
@@ -32,6 +32,8 @@ const STALL_MS_MAX = 2500;
 const SLOW_MS_MAX = 9000;
 /** A connection attempt whose packets are dropped lasts until this timeout. */
 const CONNECTING_MS_MAX = 3000;
+/** A dialer has tried to reconnect within this time. */
+const REDIAL_MS_MAX = 1000;
 
 export class ConnectionFaults {
   readonly #peers: PeerNetwork;
@@ -114,8 +116,7 @@ export class ConnectionFaults {
       case "peer connections reset":
         return this.reset(caller);
       case "peer connections left half open":
-        this.silence(caller);
-        return caller.reset("read", "ECONNRESET");
+        return this.#leaveHalfOpen(caller);
       case "bulk lanes slowed": {
         const ms = Math.min(leftMs, SLOW_MS_MAX);
         caller.trickleNextWrite(ms);
@@ -136,6 +137,21 @@ export class ConnectionFaults {
       default:
         return unreachable(kind);
     }
+  }
+
+  /**
+   * Resets only the dialer's end. The other member may be sending on this connection, and learns of the loss when the
+   * dialer reconnects. If a firewall prevents that, the fault lasts until the connection's silence gives it away.
+   */
+  #leaveHalfOpen(caller: VirtualSocket): void {
+    const { queue } = this.#peers.tcp.network.timeline;
+    const [accepted, beganMs] = [caller.peer, queue.now];
+    const direction = { from: caller.incarnation.name, to: caller.remoteAddress };
+    this.silence(caller);
+    caller.reset("read", "ECONNRESET");
+    queue.after(REDIAL_MS_MAX, () => {
+      if (accepted?.isOpen && this.#peers.wasBlocked(direction, beganMs)) this.#recordFaultFor(caller, SILENCE_MS_MAX);
+    });
   }
 
   #recordFaultFor({ incarnation, remoteAddress }: VirtualSocket, ms: number): void {
