@@ -52,9 +52,9 @@ export class PrivateVolume implements AsyncDisposable {
   fill(leftBytes: number): void {
     const allocate = `fallocate -l ${this.freeBytes - leftBytes} volume/filler`;
     // The file's metadata also needs blocks, so the last blocks cannot be allocated in one step.
-    // A running member may free blocks meanwhile, so the remainder is taken several times.
-    const takeRest = "cat /dev/zero 2>&1 >>volume/filler || [ $(stat -f -c %a volume) = 0 ]";
-    const exhaust = `${allocate} 2>&1 || ${takeRest} || ${takeRest} || ${takeRest}`;
+    // Append single blocks, because a larger write can fail as a whole.
+    const append = "dd if=/dev/zero bs=4096 2>&1 >>volume/filler";
+    const exhaust = `${allocate} 2>&1 || ${append} || [ $(stat -f -c %a volume) = 0 ]`;
     this.#run(leftBytes === 0 ? exhaust : allocate);
   }
 
