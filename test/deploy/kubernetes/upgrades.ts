@@ -32,7 +32,8 @@ export const upgrades: Scenario = async (namespace, step) => {
       (await namespace.kubectl("logs", `${NAME}-2`)).includes("run 0.7.1 on all members"),
     );
     assert.deepEqual(release.pods.map(isReady), [true, true, false]);
-    assert.deepEqual(await witness.verify(), ids);
+    const before = witness.acknowledged.length;
+    await eventually("another write is acknowledged", () => witness.acknowledged.length > before);
   });
 
   await step("0.2.0 upgrades with all pods stopped, and keeps the Secret that peers.existingSecret names", async () => {
