@@ -18,16 +18,6 @@ export class LinkedList<Item extends Linked<Item>> {
     this.last = item;
   }
 
-  /** Inserts `item` before `next`, which is in the list, or at the end if `next` is undefined. */
-  insertBefore(item: Item, next: Item | undefined): void {
-    if (next === undefined) return this.append(item);
-    item.previous = next.previous;
-    item.next = next;
-    if (next.previous === undefined) this.first = item;
-    else next.previous.next = item;
-    next.previous = item;
-  }
-
   /** Removes an item that is in the list. The item keeps its links, so that an iteration can continue from it. */
   remove({ previous, next }: Item): void {
     if (previous === undefined) this.first = next;

@@ -97,8 +97,6 @@ export interface CallSlot {
 interface Waiter extends Linked<Waiter> {
   readonly call: LimitedCall;
   readonly bytes: number;
-  /** The queue is sorted by this number. */
-  readonly ticket: number;
   /** When the call times out, unless the default timeout applies and is restarted. */
   readonly deadlineMs: number;
   /** The value of `stalledMs` when the call joined the queue. */
@@ -152,9 +150,6 @@ export class CallLimiter {
   private isMeasuringStall = false;
   private readonly connection: LimitedConnection;
   private readonly waiters = new LinkedList<Waiter>();
-  private lastTicket = 0;
-  /** The last call that joined the queue with an earlier ticket. */
-  private lastInserted: Waiter | undefined;
   private inFlight: Load = { calls: 0, bytes: 0 };
   /** The local reads among `waiters`, and all local reads in flight. */
   private readonly localWaiters = new LinkedList<LocalEntry>();
@@ -186,13 +181,8 @@ export class CallLimiter {
       : undefined;
   }
 
-  /** Reserves a position in the queue, for a call that must wait for something else before it calls `enqueue`. */
-  takeTicket(): number {
-    return ++this.lastTicket;
-  }
-
   /** Waits for a slot. Rejects with UnsentError, whose code is "cancelled", or "unavailable" after a timeout. */
-  enqueue(bytes: number, call: LimitedCall, ticket = this.takeTicket()): Promise<CallSlot> {
+  enqueue(bytes: number, call: LimitedCall): Promise<CallSlot> {
     const signal = call.queueSignal ?? call.signal;
     const { ended, requestTimeoutMs } = this.connection;
     if (ended.aborted || signal?.aborted) return Promise.reject(this.errorFor(call));
@@ -205,7 +195,6 @@ export class CallLimiter {
     const waiter: Waiter = {
       call,
       bytes,
-      ticket,
       deadlineMs,
       stalledBeforeMs: this.stalledMs,
       resolve,
@@ -216,8 +205,7 @@ export class CallLimiter {
       previous: undefined,
       next: undefined,
     };
-    if (ticket === this.lastTicket) this.waiters.append(waiter);
-    else this.insertByTicket(waiter);
+    this.waiters.append(waiter);
     if (isLocalRead(call)) {
       waiter.localEntry = { waiter, previous: undefined, next: undefined };
       this.localWaiters.append(waiter.localEntry);
@@ -251,15 +239,6 @@ export class CallLimiter {
   /** Rejects all queued calls. Call this after the connection's `ended` signal has been aborted. */
   close(): void {
     while (this.waiters.first !== undefined) this.fail(this.waiters.first);
-  }
-
-  /** Such calls mostly arrive in order, so the search continues from the previous one. */
-  private insertByTicket(waiter: Waiter): void {
-    const { lastInserted } = this;
-    let next = lastInserted !== undefined && lastInserted.ticket < waiter.ticket ? lastInserted : this.waiters.first;
-    while (next !== undefined && next.ticket < waiter.ticket) next = next.next;
-    this.waiters.insertBefore(waiter, next);
-    this.lastInserted = waiter;
   }
 
   private isBelowLimit({ calls, bytes }: Load): boolean {
@@ -343,7 +322,6 @@ export class CallLimiter {
   private remove(waiter: Waiter): void {
     waiter.isQueued = false;
     this.waiters.remove(waiter);
-    if (waiter === this.lastInserted) this.lastInserted = undefined;
     if (waiter.localEntry !== undefined) this.localWaiters.remove(waiter.localEntry);
     waiter.stopListening?.();
     if (this.waiters.first === undefined) this.cancelCheck?.();

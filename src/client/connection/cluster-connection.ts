@@ -40,7 +40,7 @@ import { KeyLeaseSupport } from "./key-lease-support.ts";
 import { dialerNetwork, type Network, tcpNetwork } from "./network.ts";
 import { PAGE_SIZES, type PageSizes } from "./page-sizes.ts";
 import { PickFirst } from "./pick-first.ts";
-import { isRelease, type OwnedKey, type ReleaseGate, ReleaseOrder } from "./release-order.ts";
+import { isRelease, ReleaseOrder } from "./release-order.ts";
 import { openStream, type Request, sendWithRetries } from "./request.ts";
 import { headersOf } from "./request-headers.ts";
 import { type Credentials, SignIn, type Token } from "./sign-in.ts";
@@ -48,8 +48,6 @@ import { UnsentWrites } from "./unsent-writes.ts";
 
 export type RequestOptions = CallOptions &
   Pick<Request, "onUnknown" | "onSent" | "onMemberLeft" | "isBackground"> & {
-    /** The value of `ClusterConnection.releaseGate` when the application started the write. Default: the current value. */
-    readonly releaseGate?: ReleaseGate | undefined;
     /** How long the call has already waited. The part in which no member was reachable counts as dialing. */
     readonly waitedMs?: number;
   };
@@ -195,21 +193,6 @@ export class ClusterConnection extends Connection {
     return this.#signIn?.discardTokenIfRejected(error, token) === true;
   }
 
-  /** Whether a release that had to wait for earlier writes is still in progress. */
-  get hasDelayedRelease(): boolean {
-    return this.#releases.delayed.size > 0;
-  }
-
-  /** Whether such a release will delete this key. */
-  isReleasing(kv: OwnedKey): boolean {
-    return this.#releases.isReleasing(kv);
-  }
-
-  /** The gate for a write that starts now (see release-order.ts). */
-  get releaseGate(): ReleaseGate {
-    return this.#releases.gate;
-  }
-
   get ended(): AbortSignal {
     return this.#end.signal;
   }
@@ -279,7 +262,7 @@ export class ClusterConnection extends Connection {
     const call = { ...options, kind: options.kind ?? "write", timeoutMs: msOf(options.timeoutMs), requireLeader, key };
     const path = pathOf(method);
     try {
-      return fromBinary(method.output, await this.#releases.send({ path, message, request, options: call }));
+      return fromBinary(method.output, await this.#releases.send({ path, message, options: call }));
     } catch (error) {
       const label = describeCall(path, key);
       throw error instanceof RpcError && error.call !== label ? labelWithCall(error, label) : error;
@@ -288,30 +271,22 @@ export class ClusterConnection extends Connection {
 
   /**
    * Like `unary`, but takes the method's path ("/package.Service/Method") and an encoded request, and
-   * resolves with the encoded response. `given.key` only serves to identify the call in errors.
+   * resolves with the encoded response. `options.key` only serves to identify the call in errors.
    */
   async request(
     path: string,
     message: Uint8Array,
-    given: RequestOptions & { readonly key?: Uint8Array | undefined },
+    options: RequestOptions & { readonly key?: Uint8Array | undefined },
   ): Promise<Uint8Array> {
     const { calls } = this.limiters;
-    let options = given;
     let slot: CallSlot | undefined;
     let failure: RpcError | undefined;
     const delaysReleases = options.kind !== "read" && !options.isBackground && !isRelease(path);
     // A caller that passes `onSent` has registered the write already.
     const onSent = options.onSent ?? (delaysReleases ? this.unsentWrites.add() : undefined);
     try {
-      const gate = options.releaseGate ?? this.releaseGate;
-      let ticket: number | undefined;
-      if (gate.waiting > 0 && delaysReleases && !options.skipsQueue && options.requireLeader !== false) {
-        // Otherwise, each of several alternating writes and releases would wait for the whole queue in turn.
-        ticket = calls.takeTicket();
-        options = { ...options, ...(await this.#releases.waitAt(gate, options)) };
-      }
       if (isLimited(path, options))
-        slot = calls.tryAcquire(message.length, options) ?? (await calls.enqueue(message.length, options, ticket));
+        slot = calls.tryAcquire(message.length, options) ?? (await calls.enqueue(message.length, options));
       const remainingMs = slot?.remainingMs ?? options.remainingMs;
       // If the token is rejected, `withToken` calls this again. `earlier` is then the error of a previous attempt that
       // may have been applied, if there was one.

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../../src/base/index.ts";
-import { type Client, op } from "../../../src/client/index.ts";
+import { type Client, compare, op } from "../../../src/client/index.ts";
 import { connectionOf } from "../../../src/client/internal/index.ts";
 import { Election, Lock } from "../../../src/protocol/etcd/proto/index.ts";
 import { assertTime, type Program, type Stage, testOnStage } from "./stage.ts";
@@ -167,24 +167,6 @@ testOnStage("a cancelled waiter leaves without waiting for earlier writes", asyn
   await writes;
 });
 
-testOnStage("a waiting release does not undo a later acquisition of the same lease or lock", async (stage) => {
-  const { client } = slowProgram(stage);
-  const connection = connectionOf(client);
-  const request = { name: Buffer.from("name"), lease: (await client.grantLease(900)).id };
-  const { key } = await connection.unary(Lock.method.lock, request);
-  const lease = await client.lease(900);
-  await stage.sleep(1500); // the puts must wait for a ping
-  await Promise.all([
-    burst(client, 2),
-    connection.unary(Lock.method.unlock, { key }),
-    connection.unary(Lock.method.lock, request),
-    lease.revoke(),
-    client.grantLease(900, { id: lease }),
-  ]);
-  assert.ok(await client.getKey(key));
-  assert.ok((await client.leases()).includes(lease.id));
-});
-
 function increments(client: Client, length: number): Promise<unknown> {
   return Promise.all(Array.from({ length }, () => client.increment("n")));
 }
@@ -199,22 +181,6 @@ const BACKLOGS: Record<string, (client: Client) => Promise<unknown>> = {
 };
 
 for (const [backlog, start] of Object.entries(BACKLOGS)) {
-  testOnStage(`later writes keep their order behind a release that waits for ${backlog}`, async ({ other: client }) => {
-    const lock = await client.lock("name");
-    const [, , again] = await Promise.all([start(client), lock.release(), client.tryLock("name")]);
-    assert.ok(again);
-    const lease = await client.grantLease(60);
-    await client.put("count", "10", { lease });
-    await Promise.all([
-      start(client),
-      client.revokeLease(lease),
-      client.grantLease(60, { id: lease }),
-      client.put("k", "v", { lease }),
-      client.increment("count").then((count) => assert.equal(count, 1)),
-    ]);
-    assert.ok(await client.getKey("k"));
-  });
-
   testOnStage(
     `a release does not wait for ${backlog} at a member that the client has left`,
     async (stage) => {
@@ -261,84 +227,38 @@ testOnStage("a waiting release does not change the error of an aborted tryLock",
   await earlier;
 });
 
-testOnStage("tryLock writes nothing to a held lock while the release of another lock waits", async (stage) => {
-  const { other: client } = stage;
-  await stage.program().client.lock("held");
+testOnStage("a waiting release does not delay later writes", async ({ other: client }) => {
   const lock = await client.lock("name");
-  const earlier = Promise.all([increments(client, 250), lock.release()]);
-  assert.equal(await client.tryLock("held"), undefined);
-  await earlier;
-  await client.put("held/end", "");
-  for await (const { events } of client.watch("held/", { prefix: true, startRevision: lock.revision }))
-    return assert.equal(events[0]?.kv.keyText, "held/end");
+  const [, , { header }] = await Promise.all([increments(client, 500), lock.release(), client.put("later", "v")]);
+  assert.equal((await client.get("name/", { prefix: true, revision: header.revision })).count, 1);
 });
 
-testOnStage("writes that wait for releases keep their positions in a queue of reads", async ({ other: client }) => {
-  const locks = await Promise.all(Array.from({ length: 10 }, (_, index) => client.lock(`name ${index}`)));
-  connectionOf(client).limiters.calls.inFlightMax = { calls: LIMIT, bytes: 10_000 };
-  let reads = 0;
-  let isOver = false;
-  const readers = Array.from({ length: 100 }, async () => {
-    for (; !isOver; reads++) await client.get("key");
-  });
-  await Promise.all(locks.flatMap((lock) => [client.put("key", "v"), lock.release()]));
-  const readsMeanwhile = reads;
-  isOver = true;
-  await Promise.all(readers);
-  assert.ok(readsMeanwhile < 3 * readers.length, `the writes waited for ${readsMeanwhile} reads`);
+testOnStage("a backlog of increments of many keys does not become requests all at once", async (stage) => {
+  const { client } = stage.program();
+  await client.increment("n");
+  const connection = connectionOf(client);
+  const request = connection.request.bind(connection);
+  let [requests, requestsMax] = [0, 0];
+  connection.request = (...args) => {
+    requestsMax = Math.max(requestsMax, ++requests);
+    return request(...args).finally(() => requests--);
+  };
+  await Promise.all(Array.from({ length: 3000 }, (_, index) => client.increment(`hits/${index % 20}`)));
+  assert.ok(requestsMax < 1100, `${requestsMax} requests existed at once`);
 });
-
-function times(length: number, call: (index: number) => Promise<unknown>): Promise<unknown> {
-  return Promise.all(Array.from({ length }, (_, index) => call(index)));
-}
-
-const LATER_CALLS: Record<string, (client: Client, index: number) => Promise<unknown>> = {
-  updates: (client, index) => client.update(`later/${index}`, () => "v"),
-  "increments of separate keys": (client, index) => client.increment(`later/${index}`),
-  "increments of a few keys": (client, index) => client.increment(`later/${index % 11}`),
-};
-
-for (const [kind, call] of Object.entries(LATER_CALLS)) {
-  testOnStage(`${kind} behind a release do not slow the increments that it waits for`, async (stage) => {
-    const { other: client } = stage;
-    const lock = await client.lock("name");
-    const calls = [increments(client, 800), lock.release(), times(1100, (index) => call(client, index))];
-    assertTime(await stage.timeOf(Promise.all(calls)), 0, 1000);
-  });
-}
-
-testOnStage("earlier updates that commit behind a release do not slow the increments before it", async (stage) => {
-  const { other: client } = stage;
-  const lock = await client.lock("name");
-  const updates = times(1100, (index) => client.update(`rows/${index}`, () => "v"));
-  assertTime(await stage.timeOf(Promise.all([updates, increments(client, 800), lock.release()])), 0, 1000);
-});
-
-for (const { releases, limit } of [
-  { releases: 1, limit: 2100 },
-  { releases: 6, limit: 3200 },
-]) {
-  testOnStage(`${releases} waiting releases do not let the increments of many keys become requests`, async (stage) => {
-    const { client } = stage.program();
-    await client.increment("n");
-    const locks = await Promise.all(Array.from({ length: releases }, (_, index) => client.lock(`name-${index}`)));
-    const backlog = (group: string) => times(2000, (index) => client.increment(`${group}/${index % 20}`));
-    const connection = connectionOf(client);
-    const request = connection.request.bind(connection);
-    let [requests, requestsMax] = [0, 0];
-    connection.request = (...args) => {
-      requestsMax = Math.max(requestsMax, ++requests);
-      return request(...args).finally(() => requests--);
-    };
-    await Promise.all([backlog("first"), ...locks.flatMap((lock, index) => [lock.release(), backlog(`${index}`)])]);
-    assert.ok(requestsMax < limit, `${requestsMax} requests existed at once`);
-  });
-}
 
 const SLOW_DRAINS: Record<
   string,
   (client: Client, think: () => Promise<void>, signal: AbortSignal) => Promise<unknown>
 > = {
+  async "compare-and-swap"(client, think, signal) {
+    for (let succeeded = false; !succeeded; ) {
+      const { modRevision } = (await client.getKey("hits")) ?? assert.fail();
+      await think();
+      const txn = client.txn().when(compare.modRevision("hits", "=", modRevision));
+      ({ succeeded } = await txn.do(op.put("hits", "0")).commit({ signal }));
+    }
+  },
   transaction: (client, think, signal) =>
     client.transaction(
       async (tx) => {
@@ -377,46 +297,5 @@ for (const [kind, drain] of Object.entries(SLOW_DRAINS)) {
     await stage.sleep(300);
     await drain(client, () => stage.sleep(250), AbortSignal.timeout(6000)).finally(() => (isRunning = false));
     await Promise.all([...loops, ...calls]);
-  });
-}
-
-testOnStage("a transaction or an update that begins after a waiting release follows it", async ({ other: client }) => {
-  const lock = await client.lock("name");
-  await Promise.all([
-    increments(client, 500),
-    lock.release(),
-    client.update("later/update", () => "v"),
-    client.transaction(async (tx) => tx.put("later/transaction", (await tx.getText("absent")) ?? "v")),
-  ]);
-  const { kvs } = await client.get("later/", { prefix: true });
-  assert.equal(kvs.length, 2);
-  for (const { modRevision: revision } of kvs)
-    assert.equal((await client.get("name/", { prefix: true, revision })).count, 0);
-});
-
-const POINTER_WRITES: Record<string, (client: Client, change: () => Promise<string>) => Promise<unknown>> = {
-  update: (client, change) => client.update("pointer", change),
-  transaction: (client, change) =>
-    client.transaction(async (tx) => {
-      await tx.get("pointer");
-      tx.put("pointer", await change());
-    }),
-};
-
-for (const [method, write] of Object.entries(POINTER_WRITES)) {
-  testOnStage(`a retried ${method} of an integer follows a release, and the writes behind it`, async (stage) => {
-    const { other: client } = stage;
-    const contender = stage.program().client;
-    const lock = await client.lock("name");
-    const calls: Promise<unknown>[] = [];
-    let attempts = 0;
-    await write(client, async () => {
-      if (++attempts <= 3) await contender.put("pointer", "1");
-      else calls.push(increments(client, 1000), lock.release(), client.put("target", ""));
-      return "2";
-    });
-    await Promise.all(calls);
-    const { modRevision: revision } = (await client.getKey("pointer")) ?? assert.fail();
-    assert.ok(await client.getKey("target", { revision }));
   });
 }
