@@ -1,6 +1,5 @@
 // Tests how the options of `open` are validated and converted to server flags.
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { test } from "node:test";
 import { loadConfig, type ServerConfig } from "../server/index.ts";
 import { compareCluster } from "./member/recorded-cluster.ts";
@@ -74,16 +73,8 @@ test("open rejects invalid and conflicting options", () => {
   for (const [options, message] of cases) assert.throws(() => prepareLaunch(options as OpenOptions), message);
 });
 
-test("open warns about an unknown option and suggests the correct name", async () => {
-  prepareLaunch({ dataDir: "./data" } as OpenOptions);
-  const [{ message }] = await once(process, "warning");
-  assert.match(message, /open: the unknown option "dataDir" is ignored.*\bdir\b/);
-});
-
-test("open warns about an explicit dir: undefined", async () => {
-  prepareLaunch({ dir: undefined });
-  const [{ message }] = await once(process, "warning");
-  assert.match(message, /^open: dir is undefined, so the data is deleted on close/);
+test("open rejects an unknown option, and suggests the correct name", () => {
+  assert.throws(() => prepareLaunch({ dataDir: "./data" } as OpenOptions), /^TypeError: .*"dataDir".* mean dir\?$/);
 });
 
 test("a shared member's cluster fingerprint ignores the member order, but depends on the secret", () => {
@@ -125,14 +116,4 @@ test("a `cluster` that differs from the recorded one gives a warning", () => {
   const compare = (b: string) => compareCluster(configOf({ name: "a", cluster: { b, a: cluster.a } }), recorded);
   assert.deepEqual(compare("10.0.0.2:2380"), {});
   assert.match(compare("10.0.0.9:2380").warning ?? "", /applies only at the first start/);
-});
-
-test("open warns that the data is temporary if an unknown option may have been meant as dir", (t) => {
-  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
-  const warnings = () => mock.calls.map((call) => call.arguments[0]).join();
-  prepareLaunch({});
-  prepareLaunch({ dir: "data", folder: "data" } as OpenOptions);
-  assert.doesNotMatch(warnings(), /deleted/);
-  prepareLaunch({ folder: "data" } as OpenOptions);
-  assert.match(warnings(), /folder\), so the data is deleted on close; pass dir/);
 });

@@ -134,11 +134,12 @@ test("embedded members form a cluster, and lose no write to kill -9, a rolling r
   await Promise.all(names.map((name) => service.copy(name).stop("SIGTERM")));
 });
 
-test("a member that other hosts can reach warns if it has neither a secret nor certificates", { skip }, async () => {
+test("an insecure member that other hosts can reach starts with a warning", { skip }, async () => {
   await using network = new Network();
   const copy = await startInstance(await network.addMachine(ADDRESSES.a), {
     name: "a",
     cluster: { a: "10.0.0.1:2380" },
+    insecure: true,
   });
   await copy.prints(/^keelson: .* WARN +anyone who can reach http:\/\/10\.0\.0\.1:2380 .* set `secret`/m);
   assert.equal(await copy.stop("SIGTERM"), 0);
