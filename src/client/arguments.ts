@@ -1,7 +1,7 @@
 // Run-time validation of arguments and options, for applications that are not type-checked.
 //
-// An invalid value throws a TypeError. An unknown option only causes a warning, because applications often pass objects
-// that have additional fields.
+// An invalid value throws a TypeError. So does an unknown option, because ignoring one such as `ttl` or `NX` would give
+// the call another meaning.
 import { types } from "node:util";
 import { didYouMean, similarNames } from "../base/index.ts";
 
@@ -10,7 +10,7 @@ export interface ValueRule {
   /** Describes the valid values in error messages, as in "limit must be <expected>". */
   readonly expected: string;
   readonly accepts: (value: unknown) => boolean;
-  /** If true, the option is omitted from the suggestions in warnings and error messages. */
+  /** If true, the option is omitted from the suggestions in error messages. */
   readonly isInternal?: boolean;
 }
 
@@ -49,7 +49,7 @@ export const is = {
 /** The options of a method that only takes a signal. */
 export const CANCELLABLE = { signal: is.signal };
 
-/** Maps each option to a pattern that matches its names in other libraries. Warnings suggest the first match. */
+/** Maps each option to a pattern that matches its names in other libraries. Errors suggest the first match. */
 const SYNONYMS = Object.entries({
   endpoints: /^(host|url|server|address|node|port)/i,
   ttlSeconds: /ttl|expir|duration|^(ex|px|maxAge)$/i,
@@ -62,22 +62,27 @@ const SYNONYMS = Object.entries({
   tls: /^(ssl|ca$|cert)/i,
   insecureSkipVerify: /^rejectUnauthorized$/,
   prefix: /^recursive$/,
+  dir: /dir|path|folder|location/i,
   startRevision: /^(from|start)?_?rev(ision)?$/i,
 });
 
-/** The maximum number of warnings. It bounds memory and output if an application passes arbitrary data as options. */
+/** Matches the names under which other libraries take the condition of a write. */
+const CONDITION_NAME = /^(when|if|compare|held|nx|xx)$/i;
+
+/** The maximum number of warnings. It bounds their memory and output. */
 const WARNINGS_MAX = 1000;
 const warned = new Set<string>();
 /** The longest value, in characters, that an error message quotes. */
 const SHOWN_LENGTH_MAX = 40;
 
 /**
- * Validates an options object. Throws TypeError if an option has an invalid value, and warns about each unknown option
- * once per method. Options that are undefined or null count as absent. `method` names the caller in messages, for
- * example "client.lock".
+ * Validates an options object, and throws TypeError if it has an invalid or unknown option. Options that are undefined
+ * or null count as absent. Callers may pass `false`, 0 or "" for no options, as in `get(key, isDeep && { prefix: true })`.
+ * `method` names the caller in messages, for example "client.lock".
  */
 export function checkOptions<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
-  if (!isObject(options) || Array.isArray(options) || options instanceof AbortSignal || options instanceof Promise) {
+  if (!options && options !== null) return;
+  if (!isRecord(options)) {
     const hint = typeof options === "function" ? "; it takes no callback" : "";
     const names = namesOf(rules).join(", ");
     throw new TypeError(
@@ -85,29 +90,10 @@ export function checkOptions<T extends object>(method: string, options: T, rules
     );
   }
   for (const name of Object.keys(options) as (keyof T & string)[]) {
-    if (!Object.hasOwn(rules, name)) warnOfOption(method, name, namesOf(rules));
-    else if (options[name] !== undefined && options[name] !== null)
-      checkValue(method, name, options[name], rules[name]);
+    if (options[name] === undefined || options[name] === null) continue;
+    if (!Object.hasOwn(rules, name)) throw unknownOption(method, name, namesOf(rules));
+    checkValue(method, name, options[name], rules[name]);
   }
-}
-
-/**
- * Validates options like `checkOptions`, but tolerates a primitive, an array or a signal instead of the options object.
- * Such a value is ignored, and causes a warning unless it is falsy. Working applications pass these values, as in
- * `keys.map(client.getKey, client)` and `client.get(key, isDeep && { prefix: true })`.
- */
-export function checkLeniently<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
-  const isPrimitive = typeof options !== "object" && typeof options !== "function";
-  const isIgnorable = isPrimitive || Array.isArray(options) || options instanceof AbortSignal;
-  if (!isIgnorable) {
-    checkOptions<T>(method, options, rules);
-    return;
-  }
-  if (!options) return;
-  warnOnce(
-    `${method}: the invalid options argument is ignored`,
-    () => `; pass an object { ${namesOf(rules).join(", ")} }`,
-  );
 }
 
 /** Throws TypeError unless the rule accepts the value. */
@@ -121,7 +107,7 @@ export function signalOf(
   method: string,
   options: { readonly signal?: AbortSignal | undefined },
 ): AbortSignal | undefined {
-  checkLeniently(method, options, CANCELLABLE);
+  checkOptions(method, options, CANCELLABLE);
   return options.signal;
 }
 
@@ -183,12 +169,21 @@ function namesOf(rules: Readonly<Record<string, ValueRule>>): readonly string[] 
   return Object.keys(rules).filter((name) => rules[name]?.isInternal !== true);
 }
 
-/** Warns once that `method` ignores the option `name`, and suggests one of the `known` options. */
-export function warnOfOption(method: string, name: string, known: readonly string[]): void {
-  warnOnce(
-    `${method}: the unknown option ${JSON.stringify(name)} is ignored`,
-    () => didYouMean(nearestOptions(name, known)) || `; known options: ${known.join(", ") || "none"}`,
-  );
+/** Whether the value is an object whose data is in its properties, unlike a Date, a Map, an array or a signal. */
+function isRecord(value: unknown): boolean {
+  return Object.prototype.toString.call(value) === "[object Object]" || types.isModuleNamespaceObject(value);
+}
+
+function unknownOption(method: string, name: string, known: readonly string[]): TypeError {
+  const subject = `${method}: the unknown option ${JSON.stringify(name)} would be ignored`;
+  return new TypeError(subject + adviceOn(name, known));
+}
+
+function adviceOn(name: string, known: readonly string[]): string {
+  if (name === "id" && known.includes("lease")) return "; pass the lease as an option: { lease }";
+  if (CONDITION_NAME.test(name))
+    return "; for a conditional write, use client.txn().when(condition).do(operation).commit()";
+  return didYouMean(nearestOptions(name, known)) || `; known options: ${known.join(", ") || "none"}`;
 }
 
 /**

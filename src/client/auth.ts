@@ -1,6 +1,6 @@
 // Users, roles and permissions.
 import { Auth, type Permission_Type, Tokens } from "../protocol/etcd/proto/index.ts";
-import { CANCELLABLE, checkLeniently, checkValue, is, isObject, signalOf } from "./arguments.ts";
+import { CANCELLABLE, checkOptions, checkValue, is, isObject, signalOf } from "./arguments.ts";
 import type { ClusterConnection } from "./connection/cluster-connection.ts";
 import type { CallOptions, Cancellable } from "./connection/connection.ts";
 import { type Bytes, KEY_SELECTION, type KeySelection, keyRange } from "./kv/key-value.ts";
@@ -88,7 +88,7 @@ export class AuthCalls {
     // `users.map(auth.addUser, auth)` passes an index and the array. The index must not become the password.
     const isArrayCallback = Array.isArray(more);
     const options: NewUserOptions = isArrayCallback ? {} : userOptionsOf(given, more);
-    checkLeniently("auth.addUser", options, { password: is.printable, signal: is.signal });
+    checkOptions("auth.addUser", options, { password: is.printable, signal: is.signal });
     const { password, signal } = options;
     requireNonEmpty("addUser", password);
     const request = {
@@ -221,7 +221,7 @@ export class AuthCalls {
    */
   async grant(role: string, type: PermissionType, key: Bytes, options: KeySelection & Cancellable = {}): Promise<void> {
     checkValue("auth.grant", "type", type, is.oneOf(...TYPES));
-    checkLeniently("auth.grant", options, RANGE_OPTIONS);
+    checkOptions("auth.grant", options, RANGE_OPTIONS);
     const call = callOf("grant", "write", { signal: options.signal }, { role });
     const perm = { permType: TYPES.indexOf(type) as Permission_Type, ...keyRange(key, options) };
     await this.#connection.unary(Auth.method.roleGrantPermission, { name: role, perm }, call);
@@ -234,7 +234,7 @@ export class AuthCalls {
    * @throws IndeterminateError if it is unknown whether the write was applied.
    */
   async revoke(role: string, key: Bytes, options: KeySelection & Cancellable = {}): Promise<void> {
-    checkLeniently("auth.revoke", options, RANGE_OPTIONS);
+    checkOptions("auth.revoke", options, RANGE_OPTIONS);
     const call = callOf("revoke", "write", { signal: options.signal }, { role });
     const request = { role, ...keyRange(key, options) };
     await this.#connection.unary(Auth.method.roleRevokePermission, request, call);

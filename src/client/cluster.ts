@@ -1,7 +1,7 @@
 // Cluster membership: listing, adding, removing, updating and promoting members.
 
 import { Cluster, type Member } from "../protocol/etcd/proto/index.ts";
-import { checkLeniently, checkValue, type Identified, idOf, is, isOn, itemsOf, signalOf } from "./arguments.ts";
+import { checkOptions, checkValue, type Identified, idOf, is, isOn, itemsOf, signalOf } from "./arguments.ts";
 import type { ClusterConnection } from "./connection/cluster-connection.ts";
 import type { Cancellable } from "./connection/connection.ts";
 import { withJsonIds } from "./json-ids.ts";
@@ -47,7 +47,7 @@ export class ClusterCalls {
       readonly isLearner?: boolean | undefined;
     } & Cancellable = {},
   ): Promise<{ readonly member: ClusterMember; readonly members: readonly ClusterMember[] }> {
-    checkLeniently("cluster.add", options, { isLearner: is.flag, signal: is.signal });
+    checkOptions("cluster.add", options, { isLearner: is.flag, signal: is.signal });
     const { isLearner, signal } = options;
     const request = { peerURLs: urlsOf("cluster.add", peerUrls), isLearner: isOn(isLearner) };
     const { member, members } = await this.#connection.unary(Cluster.method.memberAdd, request, {

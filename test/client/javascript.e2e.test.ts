@@ -1,5 +1,4 @@
-// Tests calls from untyped JavaScript. Each call must work as intended, fail with a clear one-line error, or cause a
-// warning.
+// Tests calls from untyped JavaScript. Each call must work as intended, or fail with a clear one-line error.
 
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
@@ -80,7 +79,8 @@ describe("a key with a time to live", () => {
 
   test("put rejects a lease object passed as its options", async () => {
     await assert.rejects(client.put("k", "v", await client.grantLease(100)), /pass the lease as an option/);
-    assert.match(takeWarnings().join(), /"id" is ignored/);
+    await using lease = await client.lease(100);
+    await assert.rejects(client.put("k", "v", lease), /pass the lease as an option/);
   });
 
   test("a put with ttlSeconds is not indeterminate if only the separate lease grant on an older cluster is", async (t) => {
@@ -210,51 +210,21 @@ describe("lenient handling of unambiguous arguments", () => {
   });
 });
 
-describe("backward compatibility of untyped calls", () => {
-  test("a lease takes precedence over ttlSeconds", async () => {
-    await using lease = await client.lease(100);
-    const options = { lease: lease.id, ttlSeconds: 5 };
-    await client.put("both/1", "", options);
-    await js.client.put("both/1", "", { ignoreLease: true, ttlSeconds: "5s" });
-    await client
-      .txn()
-      .do(op.put("both/2", "", options))
-      .commit();
-    await client.transaction((tx) => tx.put("both/3", "", options));
-    assert.equal((await client.leaseTime(lease, { keys: true })).keys.length, 3);
-    assert.deepEqual(
-      takeWarnings().map((warning) => warning.split(";")[0]),
-      [
-        "client.put: ttlSeconds is ignored with lease or ignoreLease",
-        'op.put: the unknown option "ttlSeconds" is ignored',
-        "tx.put: ttlSeconds is ignored with lease or ignoreLease",
-      ],
-    );
-  });
-
-  test("a TTL of 0 or Infinity makes a permanent key", async () => {
-    for (const ttlSeconds of [0, Number.POSITIVE_INFINITY]) {
-      await client.put("permanent", "", { ttlSeconds });
+describe("loosely typed values", () => {
+  test("a TTL of false or Infinity makes a permanent key", async () => {
+    for (const ttlSeconds of [false, Number.POSITIVE_INFINITY]) {
+      await js.client.put("permanent", "", { ttlSeconds });
       assert.equal((await client.getKey("permanent"))?.lease, 0n);
     }
-    assert.deepEqual(takeWarnings(), ["client.put: ttlSeconds is ignored if it is 0; the key never expires"]);
   });
 
-  test("client methods can be passed as Array.map callbacks and event listeners", async () => {
-    const keys = ["mapped/1", "mapped/2", "mapped/3"];
-    for (const key of keys) await js.client.put(key, key, false);
-    const kvs: Untyped[] = await Promise.all(keys.map(js.client.getKey, client));
-    assert.deepEqual(
-      kvs.map((kv) => kv.text),
-      keys,
-    );
-    for (const lock of await Promise.all<Untyped>(keys.map(js.client.lock, client))) await lock.release("SIGTERM");
-    await Promise.all(keys.map(js.auth.addUser, client.auth));
-    assert.deepEqual(await client.auth.users(), keys);
-    assert.deepEqual(
-      takeWarnings().map((warning) => warning.split(":")[0]),
-      ["client.get", "client.lock", "lock.release"],
-    );
+  test("a falsy options argument means none, and an unknown option without a value is absent", async () => {
+    for (const options of [false, 0, "", { ttl: undefined, EX: null }]) {
+      await js.client.put("falsy", "1", options);
+      assert.equal(await js.client.increment("falsy", options), 2);
+      assert.equal(await js.client.lock("falsy", options, () => "held"), "held");
+      assert.equal((await js.client.getKey("falsy", options)).lease, 0n);
+    }
   });
 
   test("boolean options accept truthy values and words, and false is treated as absent for other options", async () => {
@@ -331,6 +301,18 @@ describe("an invalid argument fails with a one-line error and sends nothing", ()
     [() => new JsClient({ endpoints, credentials: "root:secret" }), /{ user, password }, not a string$/],
     [() => new JsClient({ endpoints, tls: { insecureSkipVerify: "never" } }), /true or false, not "never"/],
     [() => new JsClient({ endpoints, tls: { ca: { path: "ca.crt" } } }), /ca must be PEM text or { file }/],
+    [() => new JsClient({ endpoints, ssl: true }), /"ssl" would be ignored; did you mean tls\?$/],
+    [() => new Client({ endpoints: `http://${endpoints}`, tls: {} }), /every endpoint begins with http:/],
+    [() => js.client.put("k", "v", 60), /the options must be an object .*, not 60$/],
+    [() => js.client.put("k", "v", "EX", 60), /the options must be an object .*, not "EX"$/],
+    [() => js.client.put("k", "v", new Date()), /the options must be an object .*, not a Date$/],
+    [() => js.client.put("k", "v", AbortSignal.timeout(1)), /the options must be an object .*, not an AbortSignal$/],
+    [() => js.client.put("k", "v", { ttl: 5 }), /"ttl" would be ignored; did you mean ttlSeconds\?$/],
+    [() => js.client.put("k", "v", { ttlSeconds: "" }), /ttlSeconds must be a number of seconds, not ""/],
+    [() => client.put("k", "v", { ttlSeconds: 0 }), /ttlSeconds must be above 0, or Infinity/],
+    [() => client.increment("k", { ttlSeconds: 0 }), /ttlSeconds must be above 0, or Infinity/],
+    [() => client.put("k", "v", { ttlSeconds: 5, lease: 1n }), /ttlSeconds cannot be combined with lease/],
+    [() => client.put("k", "v", { ttlSeconds: 5, ignoreLease: true }), /ttlSeconds cannot be combined with lease/],
     [() => js.client.put("k", 5), /the value is 5; convert it with JSON.stringify/],
     [() => js.client.put("k", { a: 1 }), /the value is an Object; convert/],
     [() => js.client.put("k", Promise.resolve("v")), /a Promise \(is an await missing\?\)$/],
@@ -377,45 +359,28 @@ describe("an invalid argument fails with a one-line error and sends nothing", ()
 });
 
 describe("an unknown option", () => {
-  test("an unknown option is ignored, with one warning per method and option name", async () => {
-    for (const value of ["1", "2"]) await js.client.put("plain", value, { ttl: 5 });
-    await js.client.lock("job", { ttl: 5 }, () => undefined);
-    assert.deepEqual(takeWarnings(), [
-      'client.put: the unknown option "ttl" is ignored; did you mean ttlSeconds?',
-      'client.lock: the unknown option "ttl" is ignored; did you mean ttlSeconds?',
-    ]);
-    assert.equal((await client.getKey("plain"))?.lease, 0n);
+  test("the error suggests the closest valid option", async () => {
+    const connect = (options: object) => new JsClient({ endpoints: served.address, ...options });
+    const suggestions: readonly (readonly [call: () => unknown, option: string])[] = [
+      [() => new JsClient({ hosts: served.address }), "endpoints"],
+      [() => connect({ timeout: 1 }), "requestTimeoutMs"],
+      [() => connect({ connectTimeout: 1 }), "dialTimeoutMs"],
+      [() => connect({ credentials: { username: "u" } }), "user"],
+      [() => connect({ tls: { servername: "m1" } }), "serverName"],
+      [() => js.client.get("k", { timeout: 1 }), "signal"],
+      [() => js.client.get("k", { limt: 1 }), "limit"],
+      [() => js.client.put("k", "v", { leaseId: 1n }), "lease"],
+      [() => js.client.put("k", "v", { EX: 1 }), "ttlSeconds"],
+      [() => js.client.watch("k", { revision: 1 }), "startRevision"],
+      [() => js.client.watch("k", { prev: true }), "prevKv"],
+      [() => js.op.txn({ otherwize: [] }), "otherwise"],
+    ];
+    for (const [call, option] of suggestions)
+      await assert.rejects(async () => await call(), new RegExp(`^TypeError: .*; did you mean ${option}\\?$`));
+    assert.throws(() => connect({ color: 1 }), /known options: endpoints, tls, .*, dialKeepAliveTimeoutMs$/);
   });
 
-  test("the warning for an unknown option suggests the closest valid option", async () => {
-    assert.throws(() => new JsClient({ hosts: served.address }), { name: "EndpointError" });
-    const nested = { credentials: { username: "u" }, tls: { servername: "m1" } };
-    new JsClient({ endpoints: served.address, timeout: 1, connectTimeout: 1, color: 1, ...nested }).close();
-    await js.client.get("k", { timeout: 1, limt: 1 });
-    await js.client.put("k", "v", { leaseId: 1n, EX: 1 });
-    js.client.watch("k", { revision: 1, prev: true }).close();
-    js.op.txn({ otherwize: [] });
-    assert.deepEqual(
-      takeWarnings().map((warning) => warning.replace(/.*"(\w+)" is ignored;( did you mean)?/, "$1")),
-      [
-        "hosts endpoints?",
-        "timeout requestTimeoutMs?",
-        "connectTimeout dialTimeoutMs?",
-        "color known options: endpoints, tls, credentials, dialTimeoutMs, requestTimeoutMs, dialKeepAliveTimeMs, dialKeepAliveTimeoutMs",
-        "username user?",
-        "servername serverName?",
-        "timeout signal?",
-        "limt limit?",
-        "leaseId lease?",
-        "EX ttlSeconds?",
-        "revision startRevision?",
-        "prev prevKv?",
-        "otherwize otherwise?",
-      ],
-    );
-  });
-
-  test("every client method warns about an unknown option", async () => {
+  test("every client method rejects an unknown option", async () => {
     const closed = new Client(served.address);
     closed.close();
     const owners = {
@@ -438,9 +403,10 @@ describe("an unknown option", () => {
     for (const method of PUBLIC_METHODS.filter((name) => !/client.(close|getKey)/.test(name))) {
       const [owner = "", name = ""] = method.split(".");
       const [, args = ["1"]] = leading.find(([pattern]) => pattern.test(method)) ?? [];
-      await Promise.allSettled([owners[owner][name](...args, { surplus: 1 })]);
-      const subjects = takeWarnings().map((warning) => warning.split(";")[0]);
-      assert.deepEqual(subjects, [`${method}: the unknown option "surplus" is ignored`]);
+      await assert.rejects(
+        async () => await owners[owner][name](...args, { surplus: 1 }),
+        new RegExp(`^TypeError: ${method}: the unknown option "surplus" would be ignored`),
+      );
     }
   });
 });

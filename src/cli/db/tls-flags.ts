@@ -43,6 +43,8 @@ export function tlsFor(endpoints: readonly string[], flags: TlsFlags): Pick<Conn
   const wantsTls = Object.values(files).some((one) => one !== undefined) || !insecureTransport;
   // As in etcdctl, --insecure-skip-tls-verify alone doesn't turn TLS on.
   if (!wantsTls && !endpoints.some((endpoint) => /^https:/i.test(endpoint.trim()))) return {};
+  // As in etcdctl, http:// overrides certificates, which often come from the environment.
+  if (endpoints.every((endpoint) => /^http:\/\//i.test(endpoint.trim()))) return {};
   return { tls: { ...files, serverName, insecureSkipVerify: insecureSkipTlsVerify } };
 }
 

@@ -17,7 +17,7 @@ import { assert } from "../../base/index.ts";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { Auth, Maintenance } from "../../protocol/etcd/proto/index.ts";
 import type { ResponseListener } from "../../protocol/http2/index.ts";
-import { checkLeniently, checkValue, is, isObject, isOn, type OptionRules, rule } from "../arguments.ts";
+import { checkOptions, checkValue, is, isObject, isOn, type OptionRules, rule } from "../arguments.ts";
 import { CONCURRENCY_LIMITS, ConcurrencyLimiter } from "../concurrency-limiter.ts";
 import { type Endpoint, endpointOf } from "../endpoint.ts";
 import { type Environment, environment } from "../environment.ts";
@@ -142,6 +142,11 @@ export class ClusterConnection extends Connection {
   /** Separate from `#signIn`, because the process must stay alive while an ordinary call waits for a token. */
   readonly #backgroundSignIn: SignIn | undefined;
   readonly #end = new AbortController();
+  /** Why the latest attempt of any call has failed, unless a leader has responded since. */
+  #obstacle: RpcError | undefined;
+  readonly #onObstacle = (error: RpcError | undefined): void => {
+    this.#obstacle = error;
+  };
   /** Each function encodes a request that `close` sends (see `atClose`). */
   readonly #cleanups = new Set<() => Cleanup>();
   readonly #retries = new CleanupRetries(
@@ -254,7 +259,7 @@ export class ClusterConnection extends Connection {
     options: CallOptions = { kind: "write" },
   ): Promise<MessageShape<O>> {
     checkRequest(method, request);
-    checkLeniently("connection.unary", options, CALL_OPTIONS);
+    checkOptions("connection.unary", options, CALL_OPTIONS);
     const message = toBinary(method.input, create(method.input, request));
     const requireLeader = isOn(options.requireLeader ?? needsLeader(method, request));
     const key = "key" in request && types.isUint8Array(request.key) ? request.key : undefined;
@@ -297,7 +302,7 @@ export class ClusterConnection extends Connection {
       return await signIn.withToken(options, call);
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
-      failure = labelWithCall(error, describeCall(path, options.key));
+      failure = labelWithCall(this.#withObstacle(error), describeCall(path, options.key));
       throw failure;
     } finally {
       onSent?.();
@@ -414,6 +419,12 @@ export class ClusterConnection extends Connection {
     return fromBinary(authenticate.output, await this.#send(request)).token;
   }
 
+  /** Adds the last known obstacle to the error of an aborted call, whose signal is often a timeout. */
+  #withObstacle(error: RpcError): RpcError {
+    if (error.code !== "cancelled" || this.#obstacle === undefined || this.ended.aborted) return error;
+    return copyOf(error, `${error.message}; the client's last attempt failed with: ${this.#obstacle.message}`);
+  }
+
   #send(request: Request, earlier?: IndeterminateError): Promise<Uint8Array> {
     return sendWithRetries(request.isBackground ? this.#background : this.#members, request, earlier);
   }
@@ -439,6 +450,7 @@ export class ClusterConnection extends Connection {
       onSent: options.onSent,
       onMemberLeft: options.onMemberLeft ?? options.onSent,
       onNoLeader: calls.markStuck,
+      onObstacle: this.#onObstacle,
       isBackground: options.isBackground,
       closed: this.#end.signal,
     };
@@ -457,6 +469,8 @@ function redirected(options: ConnectionOptions): ConnectionOptions {
 function networkFor(endpoints: readonly Endpoint[], { dialer, tls }: ConnectionOptions): Network {
   if (dialer === undefined) {
     const needsTls = endpoints.some(({ isSecure }) => isSecure);
+    if (tls !== undefined && !needsTls)
+      throw new TypeError("new Client: tls is set, but every endpoint begins with http://; use https://, or omit tls");
     return tcpNetwork(needsTls ? new TlsConnector(tls ?? {}) : undefined);
   }
   if (tls !== undefined)
@@ -494,10 +508,12 @@ function pathOf(method: { readonly name: string; readonly parent: { readonly typ
  * one error object, so an error that is already labelled is copied.
  */
 function labelWithCall(error: RpcError, call: string): RpcError {
-  if (error.call === undefined) return Object.assign(error, { call });
-  const copy = Object.assign(new RpcError(error.code, error.message), error, { call });
-  // Preserve the subclass, such as UnreachableError.
-  return Object.setPrototypeOf(copy, Object.getPrototypeOf(error));
+  return Object.assign(error.call === undefined ? error : copyOf(error, error.message), { call });
+}
+
+/** Copies an error, and preserves its subclass, such as UnreachableError. */
+function copyOf(error: RpcError, message: string): RpcError {
+  return Object.setPrototypeOf(Object.assign(new RpcError(error.code, message), error), Object.getPrototypeOf(error));
 }
 
 /** Describes a call by its method and key, for example `Put "greeting"`. */

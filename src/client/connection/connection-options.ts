@@ -11,7 +11,7 @@ export interface ConnectionOptions {
    * client uses the first member that responds. An endpoint without a scheme uses TLS if `tls` is set.
    */
   readonly endpoints: readonly string[];
-  /** The certificates and verification settings for TLS connections. */
+  /** The certificates and verification settings for TLS connections. At least one endpoint must use TLS. */
   readonly tls?: TlsOptions | undefined;
   /**
    * The user name and password for a cluster with authentication. The client authenticates on the first call, and again
@@ -47,7 +47,7 @@ export interface ClientOptions extends Omit<ConnectionOptions, "endpoints"> {
   readonly endpoints: string | readonly string[];
 }
 
-/** The name of the caller in error messages and warnings. */
+/** The name of the caller in error messages. */
 const METHOD = "new Client";
 
 const CLIENT_OPTIONS: OptionRules<ClientOptions> = {

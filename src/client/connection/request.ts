@@ -57,6 +57,8 @@ export interface Request extends Background {
   readonly onMemberLeft?: (() => void) | undefined;
   /** Called after each attempt that a member has rejected because it has no leader. */
   readonly onNoLeader?: (() => void) | undefined;
+  /** Called with each failure that may be temporary, and with undefined after a response that needed a leader. */
+  readonly onObstacle?: ((error: RpcError | undefined) => void) | undefined;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
 }
@@ -101,13 +103,17 @@ export async function sendWithRetries(
     }
     const sentMs = performance.now();
     const outcome = await attempt(link, request);
-    if (types.isUint8Array(outcome)) return outcome;
+    if (types.isUint8Array(outcome)) {
+      if (request.requireLeader) request.onObstacle?.(undefined);
+      return outcome;
+    }
     const nowMs = performance.now();
     if (shouldSwitchMember(link, outcome, { sentMs, endedMs: nowMs })) members.leave(link);
     const meaning = isBusySignIn(request, outcome) ? "not-now" : meaningOf(outcome, link);
     if (meaning === "refused") throw rejectionError(indeterminate, rpcErrorOf(outcome));
 
     const error = cancellation(request) ?? rpcErrorOf(outcome);
+    if (error.code !== "cancelled") request.onObstacle?.(error);
     if (meaning === "unknown") request.onUnknown?.();
     if (meaning === "not-now") refusal = error;
     if (errorNameOf(error) === "no-leader") request.onNoLeader?.();
@@ -215,6 +221,7 @@ async function waitForLink(
       const pinged = link.channel.prove().then(() => undefined);
       await within(pinged, { timeMs: giveUpAtMs, signals, isBackground });
     }
+    if (failure !== undefined) request.onObstacle?.(refusal ?? failure);
     throwIfCancelled(request, indeterminate);
     // Remember the error, because the next search may not finish before the timeout.
     unreachable = failure ?? unreachable;

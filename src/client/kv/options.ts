@@ -8,7 +8,7 @@ import {
   type RangeRequestSchema,
 } from "../../protocol/etcd/proto/index.ts";
 import {
-  checkLeniently,
+  checkOptions,
   type Identified,
   idOf,
   is,
@@ -157,20 +157,17 @@ export function toDeleteRequest(key: Bytes, options: DeleteOptions): MessageInit
   return { ...keyRange(key, options), prevKv: isOn(options.prevKv) };
 }
 
-/** Validates options like `checkLeniently`, but silently ignores the array index that `keys.map(op.get)` passes. */
+/** Validates options like `checkOptions`, but ignores the array index that `keys.map(op.get)` passes. */
 export function checkKeyOptions<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
-  if (typeof options !== "number") checkLeniently<T>(method, options, rules);
+  if (typeof options !== "number") checkOptions<T>(method, options, rules);
 }
 
 /**
- * Throws TypeError if a put operation has `ttlSeconds` but no lease. On etcd, a TTL requires a separate lease grant,
- * and `op.put` has no client with which to send it.
+ * Throws TypeError with advice if a put operation has `ttlSeconds`. On etcd, a TTL requires a separate lease grant, and
+ * `op.put` has no client with which to send it.
  */
-export function rejectTtlWithoutLease(method: string, options: PutOperationOptions): void {
-  if (!isObject(options) || options.lease || isOn(options.ignoreLease)) return;
-  // The type has no `ttlSeconds`, but callers may pass the options of `client.put`, which do.
-  const ttlSeconds: unknown = Reflect.get(options, "ttlSeconds");
-  if (!ttlSeconds || ttlSeconds === Number.POSITIVE_INFINITY) return;
+export function rejectTtl(method: string, options: PutOperationOptions): void {
+  if (!isObject(options) || !Reflect.get(options, "ttlSeconds")) return;
   throw new TypeError(
     `${method}: a transaction can't grant the lease for ttlSeconds in this form; use client.transaction, or pass { lease: await client.grantLease(ttlSeconds) }`,
   );

@@ -1,8 +1,9 @@
 // Runs a leader task (the "duty") in one process at a time, with failover to another process.
 //
 // It uses a Lock rather than a Leadership, because only a Lock provides the `held` condition that the task receives.
+import { RpcError } from "../../protocol/etcd/index.ts";
 import { checkOptions, checkValue, is } from "../arguments.ts";
-import { type Duty, runDuty } from "./duty.ts";
+import { type Duty, runDuty, type Turn } from "./duty.ts";
 import { LOCK_OPTIONS, type LockOptions } from "./lock.ts";
 import type { RecipeClient } from "./recipe-client.ts";
 import { retryThroughOutages, throwIfEnded } from "./retry.ts";
@@ -18,18 +19,32 @@ export interface ElectOptions extends LockOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-const TTL_SECONDS = 15;
+export const ELECT_TTL_SECONDS = 15;
 
-/**
- * Implements `Client.elect`. It neither settles nor releases the lock until the task has finished, even if the task
- * ignores its abort signal.
- */
+/** See `Client.elect`. */
 export async function elect<T>(client: RecipeClient, name: string, duty: Duty<T>, options: ElectOptions): Promise<T> {
   checkValue("client.elect", "the name", name, is.bytes);
   checkValue("client.elect", "the callback", duty, is.callback);
   checkOptions("client.elect", options, LOCK_OPTIONS);
+  const run = async (turn: Turn) => ({ value: await duty(turn), turn, wasLost: turn.signal.aborted });
+  const { value, turn, wasLost } = await lead(client, name, run, options);
+  if (!wasLost) return value;
+  // Resolving would take this instance out of the election unnoticed. Leading again would surprise a task that returns
+  // in order to exit, and would repeat a task that blocks the event loop endlessly.
+  throw lostLockError("client.elect: the task returned after its lock was lost; to lead again, throw instead", turn);
+}
+
+export function lostLockError(message: string, { signal }: Turn): RpcError {
+  return Object.assign(new RpcError("failed-precondition", message), { cause: signal.reason });
+}
+
+/**
+ * Runs `duty` under the lock until it returns, or throws while the lock is held. It neither settles nor releases the
+ * lock until the duty has finished, even if the duty ignores its abort signal.
+ */
+export async function lead<T>(client: RecipeClient, name: string, duty: Duty<T>, options: ElectOptions): Promise<T> {
   const { signal } = options;
-  const ttlSeconds = options.ttlSeconds ?? TTL_SECONDS;
+  const ttlSeconds = options.ttlSeconds ?? ELECT_TTL_SECONDS;
   for (;;) {
     const lock = await retryThroughOutages(client, signal, () => client.lock(name, { ttlSeconds, signal }));
     try {

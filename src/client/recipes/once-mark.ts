@@ -8,8 +8,10 @@
 // A shutdown affects the two modes differently. A pending claim is withdrawn, because this process will not run the
 // job. A finished job is still recorded, because it would otherwise run again. Withdrawing a claim revokes the leases
 // of its attempts and bars (blocks) their ids, so that the cluster rejects an attempt that arrives late (see
-// db/mvcc/barred-ids.ts).
+// db/mvcc/barred-ids.ts). A claim that can be cancelled therefore has a lease even if its key is kept forever. A second
+// write then detaches the lease, and does nothing if it arrives after the withdrawal.
 
+import { RpcError } from "../../protocol/etcd/index.ts";
 import { KV, Lease } from "../../protocol/etcd/proto/index.ts";
 import { UnsentError } from "../connection/call-limiter.ts";
 import { isWorthRetrying } from "../connection/cleanup-retries.ts";
@@ -25,6 +27,8 @@ import { retryThroughOutages, throwIfEnded } from "./retry.ts";
 
 /** How long a caller waits for a cleanup, which then continues in the background. */
 const CLEANUP_MS = 1000;
+/** The TTL of a claim until its lease is detached. */
+const UNCONFIRMED_SECONDS = 60;
 
 type LeaseKind = Pick<KeyLease, "isBarrable">;
 
@@ -65,7 +69,12 @@ export class OnceMark {
       own = await retryThroughOutages(client, signal, async () => {
         throwIfEnded(client, signal);
         // If the claim can be cancelled, it needs a lease whose id the withdrawal can bar.
-        return this.#create({ signal: grace.signal, queueSignal: signal }, { isBarrable: Boolean(signal) });
+        const call = { signal: grace.signal, queueSignal: signal };
+        const created = await this.#create(call, { isBarrable: Boolean(signal) });
+        if (!created?.lease || Number.isFinite(this.#keepSeconds)) return created;
+        this.#unusedLeases.add(created.lease);
+        throwIfEnded(client, signal);
+        return await this.#detachLease(isOwn, call);
       });
       // Don't add an `await` between this check and `cancelCleanup()`. `client.close()` could withdraw the claim in
       // that gap, and the job would still run.
@@ -129,6 +138,14 @@ export class OnceMark {
     }
   }
 
+  /** Makes the key permanent, and resolves with it. If its lease has expired, rejects so that the claim is repeated. */
+  async #detachLease(isOwn: Comparison, call: CommitOptions): Promise<KeyValue> {
+    const txn = this.#client.txn().when(isOwn).do(op.put(this.#key, this.#token), op.get(this.#key));
+    const kv = (await txn.commit(call)).responses.find((response) => response.type === "get")?.kvs[0];
+    if (kv === undefined) throw new RpcError("not-found", "the claim expired before it was confirmed");
+    return kv;
+  }
+
   /** Deletes the key if it holds this caller's token. After a temporary failure, keeps trying in the background. */
   async #withdraw(isOwn: Comparison, removal: Operation): Promise<void> {
     const client = this.#client;
@@ -157,11 +174,13 @@ export class OnceMark {
     };
   }
 
-  /** Returns the parts of a transaction that creates the key, with a new lease unless the key is kept forever. */
+  /** Returns the parts of a transaction that creates the key, with a new lease if it needs one. */
   #creationParts(options?: LeaseKind) {
     const when = [compare.createRevision(this.#key, "=", 0)];
-    if (!Number.isFinite(this.#keepSeconds)) return { when, do: [op.put(this.#key, this.#token)], leases: [] };
-    const lease = { ...newKeyLease(connectionOf(this.#client), this.#keepSeconds), ...options };
+    const isPermanent = !Number.isFinite(this.#keepSeconds);
+    if (isPermanent && !options?.isBarrable) return { when, do: [op.put(this.#key, this.#token)], leases: [] };
+    const ttlSeconds = isPermanent ? UNCONFIRMED_SECONDS : this.#keepSeconds;
+    const lease = { ...newKeyLease(connectionOf(this.#client), ttlSeconds), ...options };
     return { when, do: [expiringPut(this.#key, this.#token, lease)], leases: [lease] };
   }
 

@@ -2,8 +2,9 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { UnreachableError } from "../../../src/client/errors.ts";
-import { type Client, op } from "../../../src/client/index.ts";
+import { type Client, op, RpcError, type Transaction } from "../../../src/client/index.ts";
 import { connectionOf } from "../../../src/client/internal/index.ts";
 import { Testbed } from "../suite/testbed.ts";
 import { inMemory } from "../suite/transports.ts";
@@ -83,25 +84,65 @@ test("a read-only transaction is retried after a compacted read, even if it catc
   assert.equal(read, "10");
 });
 
-test("writes after a transaction has finished are not applied, and cause one warning per transaction", async (t) => {
+test("a transaction whose function writes after it has returned rejects, and commits nothing", async () => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
-  await client.transaction((tx) => void tx.get("a").then(() => tx.put("a", "late")));
-  const finished = await client.transaction((tx) => tx);
-  finished.delete("b");
-  finished.put("c", "late");
+  await client.put("inbox", "message");
+  const strays: Record<string, (tx: Transaction) => Promise<unknown>> = {
+    "after a read": async (tx) => tx.put("archive", (await tx.getText("inbox")) ?? ""),
+    "after two reads": async (tx) => tx.put("archive", `${await tx.getText("inbox")} ${await tx.getText("other")}`),
+    "without a request": async (tx) => {
+      for (let count = 0; count < 100; count++) await Promise.resolve();
+      tx.put("archive", "");
+    },
+  };
+  for (const [name, stray] of Object.entries(strays)) {
+    const moved = client.transaction((tx) => {
+      void stray(tx);
+      tx.delete("inbox");
+    });
+    await assert.rejects(moved, /^TypeError: tx.put: "archive" .* nothing was written; is an await missing/, name);
+    await assert.rejects(
+      client.transaction((tx) => void stray(tx)),
+      TypeError,
+      name,
+    );
+  }
   assert.deepEqual(
-    mock.calls.map(({ arguments: [text] }) => String(text).split(",")[0]),
-    ['tx.put: the write of "a" is not applied', 'tx.delete: the write of "b" is not applied'],
+    (await client.get("", { prefix: true })).kvs.map(({ keyText }) => keyText),
+    ["inbox"],
   );
-  assert.equal((await client.get("", { prefix: true })).count, 0);
 });
 
-test("concurrent next() calls on a watcher keep their order, and a second loop causes a warning", async (t) => {
+test("a transaction commits nothing if a read that it did not await is lost in an outage", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const lost = () => sleep(0).then(() => Promise.reject(new RpcError("unavailable", "lost")));
+  t.mock.method(connectionOf(client), "request", lost, { times: 1 });
+  const moved = client.transaction((tx) => {
+    tx.get("inbox").then(
+      () => tx.put("archive", ""),
+      () => undefined,
+    );
+    tx.put("moved", "");
+  });
+  await assert.rejects(moved, { code: "unavailable" });
+  assert.equal(await client.getKey("moved"), undefined);
+});
+
+test("a write to a transaction throws after its commit, but not after its failure", async () => {
+  await using testbed = await Testbed.start(inMemory);
+  const client = testbed.client();
+  const committed = await client.transaction((tx) => tx);
+  assert.throws(() => committed.delete("k"), /^TypeError: tx.delete: "k" .* commits without it/);
+  const failed = await client.transaction((tx) => Promise.reject(tx)).catch((tx) => tx);
+  failed.put("k", "late");
+  assert.equal(await client.getKey("k"), undefined);
+});
+
+test("concurrent next() calls on a watcher keep their order, and a second loop throws", async () => {
+  await using testbed = await Testbed.start(inMemory);
+  const client = testbed.client();
   const watcher = client.watch("k");
   const changes = watcher[Symbol.asyncIterator]();
   const steps = [changes.next(), changes.next()];
@@ -110,10 +151,9 @@ test("concurrent next() calls on a watcher keep their order, and a second loop c
     await client.put("k", `${at}`);
     assert.equal((await step).value?.events[0]?.kv.text, `${at}`);
   }
-  const last = Promise.all([changes.next(), watcher[Symbol.asyncIterator]().next()]);
-  watcher.close();
-  assert.ok((await last).every(({ done }) => done));
-  assert.match(String(mock.calls[0]?.arguments[0]), /two loops iterate over one watcher/);
+  await assert.rejects(watcher[Symbol.asyncIterator]().next(), /^TypeError: .* two loops over one watcher/);
+  await client.put("k", "last");
+  assert.equal((await changes.next()).value?.events[0]?.kv.text, "last");
 });
 
 test("concurrent tryLock and once calls of one client succeed only once", async () => {

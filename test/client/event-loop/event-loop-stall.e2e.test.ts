@@ -61,3 +61,16 @@ test("`lost` is aborted immediately after a stall that was longer than the lock'
   assert.equal(lock.lost.aborted, true);
   assert.throws(() => lock.lost.throwIfAborted(), { code: "not-found" });
 });
+
+test('a "rerun" job that always stalls for longer than its TTL does not repeat endlessly', async () => {
+  await using served = await serveMember();
+  await using client = new Client({ endpoints: [served.address] });
+  let runs = 0;
+  const job = ({ signal }: { signal: AbortSignal }) => {
+    runs++;
+    stallEventLoop(2100);
+    signal.throwIfAborted();
+  };
+  await assert.rejects(client.once("job", job, { ifInterrupted: "rerun", ttlSeconds: 2 }), /blocked; raise ttlSeconds/);
+  assert.equal(runs, 3);
+});

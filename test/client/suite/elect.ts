@@ -29,11 +29,11 @@ export function portableElectTests(start: () => Promise<Backend>): void {
     assert.deepEqual([log, await queueOf(client, name)], [["first ends", "second has the greater token: true"], []]);
   });
 
-  test("after losing leadership, elect reruns a callback that throws, but not a callback that returns", async () => {
+  test("after losing leadership, elect reruns a callback that throws, and rejects if it returns", async () => {
     await using backend = await start();
     const [client, name] = [backend.client(), "elect/lost"];
     const log: unknown[] = [];
-    const result = await client.elect(name, async ({ signal, held }) => {
+    const elected = client.elect(name, async ({ signal, held }) => {
       const before = await holds(client, held);
       await client.delete(`${name}/`, { prefix: true });
       await eventually("the signal is aborted", () => signal.aborted);
@@ -41,8 +41,9 @@ export function portableElectTests(start: () => Promise<Backend>): void {
       if (log.push([before, await holds(client, held), await queueOf(client, name)]) === 1) signal.throwIfAborted();
       return "result";
     });
+    await assert.rejects(elected, { code: "failed-precondition", message: /to lead again, throw/ });
     const turn = [true, false, []];
-    assert.deepEqual([result, log], ["result", [turn, turn]]);
+    assert.deepEqual(log, [turn, turn]);
   });
 
   test("a cancelled elect holds the lock until its callback returns, then releases the lock and rejects", async () => {

@@ -82,11 +82,10 @@ export function portableOnceTests(start: () => Promise<Backend>): void {
     const queue = async () => (await client.get(`${key}#once/`, { prefix: true, sortBy: "create" })).kvs;
     const first = await client.once(
       key,
-      async ({ signal, held }) => {
+      async ({ held }) => {
         const second = backend.client().once(key, job, options);
         await eventually("the second caller waits", async () => (await queue()).length === 2);
         await client.revokeLease((await queue())[0]?.lease ?? 0n);
-        await eventually("the signal is aborted", () => signal.aborted);
         return [await second, await holds(client, held)];
       },
       options,
@@ -125,28 +124,6 @@ export function onceTests(transport: Transport): void {
     assert.equal((await client.leaseTime((await client.getKey("k"))?.lease ?? 0n)).grantedTtlSeconds, 60);
   });
 
-  test("once, rerun: a job that returns after a lost lock or a cancellation is recorded as complete", async () => {
-    await using testbed = await Testbed.start(transport);
-    const client = testbed.client();
-    const cancel = new AbortController();
-    const options = { ifInterrupted: "rerun", signal: cancel.signal } as const;
-    await client.once(
-      "lost",
-      async ({ signal }) => {
-        await client.delete("lost#once/", { prefix: true });
-        await eventually("the signal is aborted", () => signal.aborted);
-      },
-      options,
-    );
-    const cancelled = client.once("cancelled", () => cancel.abort(new Error("enough")), options);
-    await assert.rejects(cancelled, /enough/);
-    const { kvs } = await client.get("", { prefix: true });
-    assert.deepEqual(
-      kvs.map(({ keyText }) => keyText),
-      ["cancelled", "lost"],
-    );
-  });
-
   test("once, skip: cancelling or closing aborts the job's signal, and the call returns the job's result", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
@@ -160,25 +137,39 @@ export function onceTests(transport: Transport): void {
     await assert.rejects(client.once("c", never), { code: "cancelled", message: "the client is closed" });
   });
 
-  test("once, skip: a claim that arrives after its call was cancelled is rejected", async (t) => {
+  for (const [keepSeconds, delayedWrite] of [
+    [60, 1],
+    [Number.POSITIVE_INFINITY, 1],
+    [Number.POSITIVE_INFINITY, 2],
+  ]) {
+    test(`once, skip, keepSeconds ${keepSeconds}: write ${delayedWrite} has no effect if it arrives after a cancellation`, async (t) => {
+      await using testbed = await Testbed.start(transport);
+      const client = testbed.client();
+      const cancel = new AbortController();
+      const { member } = testbed.cluster.at(0);
+      const execute = member.execute.bind(member);
+      let arrive: (() => Promise<unknown>) | undefined;
+      let [writes, isRevoked] = [0, false];
+      t.mock.method(member, "execute", (...args: Parameters<typeof execute>) => {
+        if (args[0].type === "lease-revoke") return execute(...args).finally(() => (isRevoked = true));
+        if (args[0].type !== "txn" || ++writes !== delayedWrite) return execute(...args);
+        arrive = () => execute(...args);
+        cancel.abort(new Error("enough"));
+        return new Promise(() => undefined);
+      });
+      await assert.rejects(client.once("k", never, { keepSeconds, signal: cancel.signal }), /enough/);
+      await eventually("the claim's lease is revoked", () => isRevoked);
+      await (arrive ?? assert.fail())();
+      assert.deepEqual(await client.once("k", job), RAN);
+    });
+  }
+
+  test("once, skip: a claim that could be cancelled is kept forever, and leaves no lease", async () => {
     await using testbed = await Testbed.start(transport);
     const client = testbed.client();
-    const cancel = new AbortController();
-    const { member } = testbed.cluster.at(0);
-    const execute = member.execute.bind(member);
-    let arrive: (() => Promise<unknown>) | undefined;
-    let isRevoked = false;
-    t.mock.method(member, "execute", (...args: Parameters<typeof execute>) => {
-      if (args[0].type === "lease-revoke") return execute(...args).finally(() => (isRevoked = true));
-      if (args[0].type !== "txn" || cancel.signal.aborted) return execute(...args);
-      arrive = () => execute(...args);
-      cancel.abort(new Error("enough"));
-      return new Promise(() => undefined);
-    });
-    await assert.rejects(client.once("k", never, { signal: cancel.signal }), /enough/);
-    await eventually("the claim's lease is revoked", () => isRevoked);
-    assert.deepEqual(await arrive?.(), { refused: "lease-not-found" });
-    assert.deepEqual(await client.once("k", job), RAN);
+    const options = { keepSeconds: Number.POSITIVE_INFINITY, signal: new AbortController().signal };
+    assert.deepEqual(await client.once("k", ({ held }) => holds(client, held), options), { ran: true, value: true });
+    assert.deepEqual([(await client.getKey("k"))?.lease, await client.leases()], [0n, []]);
   });
 
   test("once sets its key's TTL both with a signal and with signal: null", async () => {

@@ -60,6 +60,17 @@ testOnStage("long after a slow load, a stuck watch gets only one second", async 
   assertTime(await stage.timeOf(syncLive(map)), 1000 + loadMs - 50, 250);
 });
 
+testOnStage("a map counts as connected during a quick reload, but not during one that hangs", async (stage) => {
+  const map = await mapWithStuckWatch(stage, 3000);
+  const synced = syncLive(map);
+  await stage.sleep(3500);
+  assert.equal(map.isConnected, true);
+  await stage.sleep(1000);
+  assert.equal(map.isConnected, false);
+  await synced;
+  assert.equal(map.isConnected, true);
+});
+
 testOnStage("a reload does not wait for the changes that the old watch has already received", async (stage) => {
   const loadMs = 3000;
   const { client } = stage.program({ requestTimeoutMs: TIMEOUT_MS });
