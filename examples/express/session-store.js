@@ -8,6 +8,7 @@ const TOLERANCE_MS = 1000;
 export function sessionStore(client, { prefix = "sessions/", idleSeconds = 86_400 } = {}) {
   const writes = new OrderedWrites();
   const touches = new Map();
+  const known = new StoredSessions();
 
   /** Prefers `originalMaxAge`, because `expires` is outdated when a handler calls `session.save()`. */
   function deadlineOf({ cookie }, now = Date.now()) {
@@ -21,13 +22,19 @@ export function sessionStore(client, { prefix = "sessions/", idleSeconds = 86_40
     const data = decode((await client.getKey(prefix + id))?.text)?.data;
     // express-session passes this property on to `touch`, and doesn't send it to the browser.
     if (data?.cookie.originalMaxAge !== undefined) data.cookie.loadedMaxAge = data.cookie.originalMaxAge;
-    return data;
+    return data && known.add(id, data);
   }
 
   async function set(id, data) {
     const deadline = deadlineOf(data);
     const value = encode(data, deadline);
-    await writes.add(id, () => client.put(prefix + id, value, ttlUntil(deadline)));
+    await writes.add(id, async () => {
+      // A session that has been stored must still exist, or a slow request would undo a logout.
+      if (known.has(id, data)) await client.update(prefix + id, (kv) => kv && value, ttlUntil(deadline));
+      else await client.put(prefix + id, value, ttlUntil(deadline));
+      // The request that created the session may save it again, after the browser has its cookie.
+      if (data instanceof session.Session) known.add(id, data);
+    });
   }
 
   /** Parallel requests share one extension, so that they don't conflict with each other. */
@@ -55,13 +62,26 @@ export function sessionStore(client, { prefix = "sessions/", idleSeconds = 86_40
     });
   }
 
-  const destroy = (id) => writes.add(id, () => client.delete(prefix + id));
+  /** Repeats a deletion whose outcome is unknown, because many logout handlers ignore the error. */
+  function destroy(id) {
+    const send = () => client.delete(prefix + id);
+    const repeat = async (error) => {
+      if (error.name !== "IndeterminateError") throw error;
+      await send().catch(() => Promise.reject(error));
+    };
+    return writes.add(id, () => send().catch(repeat), { isDeletion: true });
+  }
+
   const reply = (call, done = () => {}) => call.then((result) => done(null, result), done);
   return Object.assign(new session.Store(), {
     get: (id, done) => reply(get(id), done),
     set: (id, data, done) => reply(set(id, data), done),
     touch: (id, data, done) => reply(touch(id, data), done),
     destroy: (id, done) => reply(destroy(id), done),
+    // express-session calls this to copy the result of `get` into `request.session`.
+    createSession(request, data) {
+      return known.add(request.sessionID, session.Store.prototype.createSession.call(this, request, data));
+    },
   });
 }
 
@@ -72,7 +92,7 @@ function wasMaxAgeReplaced(cookie, storedCookie) {
 }
 
 function ttlUntil(deadline) {
-  return { ttlSeconds: Math.max(1, (deadline - Date.now()) / 1000) }; // a TTL of 0 would never expire
+  return { ttlSeconds: Math.max(1, (deadline - Date.now()) / 1000) }; // a TTL must be positive
 }
 
 /** Stores the deadline (milliseconds since the epoch) in the cookie, where it can't collide with application data. */
@@ -93,6 +113,24 @@ function decode(text) {
   return { data: { ...data, cookie }, deadline };
 }
 
+/**
+ * Remembers which session objects have been loaded or saved, and under which ID. A shallow copy is recognized by its
+ * cookie. The ID matters because a login may copy the old cookie into a regenerated session, which is new.
+ */
+class StoredSessions {
+  #ids = new WeakMap();
+
+  add(id, data) {
+    this.#ids.set(data, id);
+    if (data.cookie) this.#ids.set(data.cookie, id);
+    return data;
+  }
+
+  has(id, data) {
+    return this.#ids.get(data) === id || this.#ids.get(data.cookie) === id;
+  }
+}
+
 /** Sends the writes of each session one at a time, because concurrent calls of a client have no order. */
 class OrderedWrites {
   #latest = new Map();
@@ -102,14 +140,14 @@ class OrderedWrites {
     return Promise.allSettled([this.#latest.get(id)?.result]);
   }
 
-  /** Each write replaces the whole session, so it also replaces a write that is still waiting to be sent. */
-  add(id, send) {
+  /** Each write replaces the whole session, so it also replaces a waiting write, unless that is a deletion. */
+  add(id, send, { isDeletion = false } = {}) {
     const latest = this.#latest.get(id);
-    if (latest?.isWaiting) {
-      latest.send = send;
+    if (latest?.isWaiting && !latest.isDeletion) {
+      Object.assign(latest, { send, isDeletion });
       return latest.result;
     }
-    const write = { send, isWaiting: true };
+    const write = { send, isDeletion, isWaiting: true };
     write.result = this.settled(id).then(() => this.#send(id, write));
     this.#latest.set(id, write);
     return write.result;

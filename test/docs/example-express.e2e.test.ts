@@ -8,7 +8,7 @@ import type { AddressInfo } from "node:net";
 import path from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Client } from "../../src/client/index.ts";
+import { type Client, IndeterminateError } from "../../src/client/index.ts";
 import { Testbed } from "../client/suite/testbed.ts";
 import { inMemory } from "../client/suite/transports.ts";
 import { eventually } from "../support/eventually.ts";
@@ -80,6 +80,51 @@ test("a slow request doesn't undo a logout", async (t) => {
   assert.equal((await get("/user", cookie)).text, "none");
 });
 
+for (const route of ["/logout", "/regenerate"]) {
+  test(`a slow request that modifies the session doesn't restore it after ${route} on another worker`, async (t) => {
+    await using testbed = await Testbed.start(inMemory);
+    const other = await serve(t, createApp(testbed.client()));
+    const pause = async (): Promise<void> => void (await other(route, cookie));
+    const get = await serve(t, createApp(testbed.client(), { pause }));
+    const { cookie } = await get("/login");
+    assert.equal((await get("/slow-change", cookie)).status, 200);
+    assert.equal((await get("/user", cookie)).text, "none");
+  });
+}
+
+test("a regenerated session is saved, even with a copy of the old cookie", async (t) => {
+  await using testbed = await Testbed.start(inMemory);
+  const get = await serve(t, createApp(testbed.client()));
+  const { cookie } = await get("/regenerate", (await get("/login")).cookie);
+  assert.equal((await get("/user", cookie)).text, "ada");
+});
+
+test("the request that created a session doesn't restore it by saving it again", async (t) => {
+  await using testbed = await Testbed.start(inMemory);
+  const pause = async (id: string): Promise<void> => void (await promisedSessions(testbed.client()).destroy(id));
+  const get = await serve(t, createApp(testbed.client(), { pause }));
+  assert.equal((await get("/user", (await get("/slow-login")).cookie)).text, "none");
+});
+
+test("a save doesn't replace a session deletion that is waiting to be sent", async () => {
+  await using testbed = await Testbed.start(inMemory);
+  const store = promisedSessions(testbed.client());
+  await store.set("id", { cookie: {} });
+  const loaded = await store.get("id");
+  await Promise.all([store.set("id", loaded), store.destroy("id"), store.set("id", { ...loaded, views: 1 })]);
+  assert.equal(await store.get("id"), undefined);
+});
+
+test("a session deletion whose request is lost is repeated", async (t) => {
+  await using testbed = await Testbed.start(inMemory);
+  const client = testbed.client();
+  const store = promisedSessions(client);
+  await store.set("id", { cookie: {} });
+  t.mock.method(client, "delete", () => Promise.reject(new IndeterminateError("unavailable", "lost")), { times: 1 });
+  await store.destroy("id");
+  assert.equal(await store.get("id"), undefined);
+});
+
 test("a session expires with its cookie, even if that has expired already", async (t) => {
   await using testbed = await Testbed.start(inMemory);
   const client = testbed.client();
@@ -130,6 +175,7 @@ test("in Chromium, the page after a redirect sees the login or logout, even if w
   await using testbed = await Testbed.start(inMemory);
   const [client, writer] = [testbed.client(), testbed.client()];
   client.put = (...args) => sleep(300).then(() => writer.put(...args));
+  client.update = (...args) => sleep(300).then(() => writer.update(...args));
   client.delete = (...args) => sleep(300).then(() => writer.delete(...args));
   const url = await listen(t, createApp(client));
   await using browser = await openBrowser();
@@ -241,6 +287,16 @@ test("a session touch extends the cookie's expiry time, but adds none to a cooki
   t.mock.timers.tick(40_000);
   assert.equal(Date.parse((await store.get("rolling")).cookie.expires) - Date.now(), 20_000);
   assert.equal((await store.get("browser")).cookie.expires, null);
+});
+
+test("a rate limit counter that was overwritten keeps a valid count, and gets a TTL again", async () => {
+  await using testbed = await Testbed.start(inMemory);
+  const client = testbed.client();
+  for (const [value, hits] of Object.entries({ "0": 1, "7": 8, "": 1, none: 1, "9007199254740991": 1 })) {
+    await client.put("hits/ada", value);
+    const { totalHits, resetTime } = await hitCounter(client).increment("ada");
+    assert.deepEqual([totalHits, resetTime instanceof Date, await grantedTtlOf(client, "hits/")], [hits, true, 60]);
+  }
 });
 
 test("a rate limit decrement neither starts a window nor leaves a negative count", async () => {

@@ -6,7 +6,7 @@ import { rateLimitStore } from "../../examples/express/rate-limit-store.js";
 import { sessionStore } from "../../examples/express/session-store.js";
 
 /** `/slow` waits for `pause()` after it has read the session. */
-export function createApp(client, { limits = {}, cookie = {}, pause = async () => {} } = {}) {
+export function createApp(client, { limits = {}, cookie = {}, pause = async (_id) => {} } = {}) {
   const limiter = rateLimit({ store: rateLimitStore(client), keyGenerator: () => "ada", limit: 3, ...limits });
   const app = express().set("env", "test");
   app.get("/limited/:status", limiter, (request, response) => response.sendStatus(Number(request.params.status)));
@@ -15,6 +15,24 @@ export function createApp(client, { limits = {}, cookie = {}, pause = async () =
   app.get("/login", (request, response) => response.send(Object.assign(request.session, { user: "ada" }).user));
   app.get("/user", (request, response) => response.send(request.session.user ?? "none"));
   app.get("/slow", (_, response) => pause().then(() => response.end()));
+  app.get("/slow-change", async (request, response) => {
+    await pause();
+    request.session.views = 1;
+    response.end();
+  });
+  app.get("/slow-login", (request, response) => {
+    request.session.user = "ada";
+    request.session.save(async () => {
+      await pause(request.sessionID);
+      request.session.views = 1;
+      response.end();
+    });
+  });
+  // As login libraries do, this copies the old session, including its cookie.
+  app.get("/regenerate", (request, response) => {
+    const old = request.session;
+    old.regenerate(() => response.send(Object.assign(request.session, old).user));
+  });
   app.get("/logout", (request, response) => request.session.destroy(() => response.end()));
   app.get("/logout-unawaited", (request, response) => request.session.destroy() && response.end());
   app.get("/login-redirect", (request, response) => {
