@@ -33,7 +33,7 @@ async function scheduleReports() {
   for (;;) {
     const due = new Date((Math.floor(Date.now() / REPORT_PERIOD_MS) + 1) * REPORT_PERIOD_MS).toISOString();
     await sleep(Date.parse(due) - Date.now(), undefined, { signal });
-    await db.once(`reports/${due}`, () => console.log(`sends the report of ${due}`), { signal });
+    await db.once(`reports/${due}`, () => console.log(`sends the report of ${due}`), { signal }).catch(logFailure);
   }
 }
 
@@ -61,7 +61,7 @@ async function respond(request, response) {
 }
 
 function logFailure(error) {
-  console.log(`heartbeat failed: ${error.message}`);
+  if (!shutdown.signal.aborted) console.log(`a background job failed: ${error.message}`);
 }
 
 /** Ignores the rejection that a shutdown causes. Any other error terminates the process. */
