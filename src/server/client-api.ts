@@ -96,13 +96,15 @@ class ClientApi {
     const uiHandler: EndpointOptions["ui"] = ui === "off" ? undefined : (...exchange) => this.#servePage(...exchange);
     const rpcs = countRpcs(monitoring.metrics.registry, { extensive: config.extensiveMetrics });
     const closeObserver = closedConnectionLogger(log);
-    const sharedBytes = Math.max(memoryBudget().bufferBytes, 2 * config.requestBytesMax);
+    const { bufferBytes, storeBytes } = memoryBudget();
+    const sharedBytes = Math.max(bufferBytes, 2 * config.requestBytesMax);
     this.#server = new ApiServer({
       host: processHost,
       clientMemory: { sharedBytes, bytesMax: 2 * sharedBytes },
       limits: apiOptions({
         requestBytesMax: config.requestBytesMax,
         txnOperationsMax: config.txnOperationsMax,
+        memoryBytesMax: storeBytes,
         progressNotifyMs: config.watchProgressIntervalMs,
         electionTimeoutMs: config.electionTimeoutMs,
         bcryptCost: config.bcryptCost,

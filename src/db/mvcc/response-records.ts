@@ -4,12 +4,21 @@ import type { StoredKeyValue } from "./key-value.ts";
 
 /** The estimated memory overhead of a record, excluding its key and value. */
 const RECORD_BYTES = 400;
-const RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
+const RESPONSE_BYTES = { min: 16 * 1024 * 1024, max: 128 * 1024 * 1024 };
+
+/**
+ * Returns the limit for a member whose store may use `memoryBytesMax`, or any amount if that is 0. A response is in
+ * memory twice, as records and in encoded form.
+ */
+export function responseBytesMaxFor(memoryBytesMax = 0): number {
+  const { min, max } = RESPONSE_BYTES;
+  return memoryBytesMax === 0 ? max : Math.max(min, Math.min(max, memoryBytesMax / 2));
+}
 
 /**
  * Tracks the size of a response's records, and tells the store whether to read more of them. No records are read if no
  * client waits for the response (`isAnswered` is false), as on other members and during log replay. Reading also stops
- * at the limit of 128 MiB. The command is then still executed, but its response is truncated.
+ * at the limit. The command is then still executed, but its response is truncated.
  */
 export class ResponseRecords {
   /** Whether the response has reached the limit, so that records may be missing from it. */
@@ -18,7 +27,7 @@ export class ResponseRecords {
 
   constructor({
     isAnswered,
-    bytesMax = RESPONSE_BYTES_MAX,
+    bytesMax = RESPONSE_BYTES.max,
   }: { readonly isAnswered: boolean; readonly bytesMax?: number }) {
     this.bytesLeft = isAnswered ? bytesMax : 0;
   }

@@ -1,6 +1,7 @@
 // The limits of a transaction: keys visited, and records in its response.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { runAllSteps } from "../../../src/base/index.ts";
 import {
   type Applied,
   type Compare,
@@ -85,4 +86,15 @@ test("an oversized Txn response is truncated, but the transaction is still execu
   let step = steps.next();
   while (step.done !== true) step = steps.next();
   assert.deepEqual(step.value, { refused: "answer-too-large" });
+});
+
+test("a member with little memory limits responses to half of its store's memory", () => {
+  const store = storeOf(1, Buffer.alloc(1_000_000));
+  const request = { compare: [], success: Array.from({ length: 40 }, () => range), failure: [] };
+  const isCut = (memoryBytesMax: number) => [
+    isRefused(runAllSteps(store.readTxn(request, memoryBytesMax))),
+    "isCut" in store.apply({ type: "txn", request }, { memoryBytesMax }).result,
+  ];
+  assert.deepEqual(isCut(64 * 2 ** 20), [true, true]);
+  assert.deepEqual(isCut(96 * 2 ** 20), [false, false]);
 });

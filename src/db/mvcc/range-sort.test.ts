@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { runAllSteps } from "../../base/index.ts";
+import { DEFAULT_THRESHOLDS, isRefused, MemoryEngine, Store } from "./index.ts";
+
+test("sorting by value gives the order of a stable sort, however many runs and merge passes it needs", () => {
+  const values = fc.array(fc.stringMatching(/^[ab]{0,3}$/), { maxLength: 120, size: "max" });
+  const options = fc.record({
+    limit: fc.nat(40),
+    sortOrder: fc.constantFrom("ascend", "descend"),
+    recordCacheBytes: fc.constantFrom(100, 1000, 4000, 1e6),
+  });
+  const property = fc.property(values, options, (texts, { limit, sortOrder, recordCacheBytes }) => {
+    const thresholds = { ...DEFAULT_THRESHOLDS, recordCacheBytes, rangeBatchKeys: 7 };
+    const store = runAllSteps(Store.opening(new MemoryEngine(), Number.POSITIVE_INFINITY, thresholds));
+    assert.ok(store instanceof Store);
+    const kvs = texts.map((text, at) => ({ key: Buffer.of(1, at), value: Buffer.from(text) }));
+    for (const request of kvs.toReversed()) store.apply({ type: "put", request });
+    const result = store.range({ key: Buffer.of(1), rangeEnd: Buffer.of(2), sortTarget: "value", sortOrder, limit });
+    assert.ok(!isRefused(result));
+    const sign = sortOrder === "ascend" ? 1 : -1;
+    const expected = kvs.toSorted((a, b) => sign * a.value.compare(b.value)).slice(0, limit || undefined);
+    assert.deepEqual(
+      [result.kvs.map(({ key }) => key[1]), result.count, result.more],
+      [expected.map(({ key }) => key[1]), kvs.length, expected.length < kvs.length],
+    );
+  });
+  fc.assert(property, { seed: 1, numRuns: 300 });
+});

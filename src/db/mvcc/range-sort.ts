@@ -1,0 +1,180 @@
+// Sorts the keys of a range by a field other than the key, in bounded memory.
+//
+// With a limit, only the versions that can still be in the result are kept. The values of a range may be far larger than
+// the member's memory, so sorting by value is an external merge sort with the store as its disk: it sorts as many values
+// as fit, keeps only the order of their versions (a run), and reads the values again to merge the runs.
+import { Heap, type Steps } from "../../base/index.ts";
+import { compareBytes } from "./bytes.ts";
+import type { Version } from "./key-history.ts";
+import { ReadAhead } from "./read-ahead.ts";
+import type { RangeRequest } from "./requests.ts";
+import { sortInSteps } from "./sort-in-steps.ts";
+import { COST, type StepBudget } from "./step-budget.ts";
+import { fetchUncached, type StoreState } from "./store-state.ts";
+
+/** Receives the versions of a range in key order. Versions that compare as equal keep that order. */
+export interface RangeSorter {
+  add(versions: readonly Version[]): Steps<void>;
+  /** Returns the sorted versions, up to the request's limit. */
+  finish(): Steps<readonly Version[]>;
+}
+
+/** The estimated memory of a value that is being sorted, besides its bytes. */
+const VALUE_OVERHEAD_BYTES = 200;
+
+const FIELDS = { version: "version", create: "createRevision", mod: "main" } as const;
+
+/** Returns undefined for a range that is sorted by key, which is the order of the index. */
+export function sorterFor(state: StoreState, request: RangeRequest, budget: StepBudget): RangeSorter | undefined {
+  const { sortOrder, sortTarget = "key", limit = 0 } = request;
+  if (sortTarget === "key") return undefined;
+  const sign = sortOrder === "descend" ? -1 : 1;
+  const context = { state, budget, limit: limit > 0 ? limit : Number.POSITIVE_INFINITY };
+  if (sortTarget === "value") return new ValueSorter(context, sign);
+  const field = FIELDS[sortTarget];
+  const smallest = new Smallest<Version>(context, (a, b) => sign * (a[field] - b[field]));
+  return {
+    *add(versions) {
+      for (const version of versions) if (smallest.wants(version)) smallest.items.push(version);
+      if (smallest.isFull) yield* smallest.sort();
+    },
+    finish: () => smallest.sort(),
+  };
+}
+
+interface SortContext {
+  readonly state: StoreState;
+  readonly budget: StepBudget;
+  readonly limit: number;
+}
+
+/** Collects candidates for the first `limit` items of a sequence. */
+class Smallest<Item> {
+  items: Item[] = [];
+  private readonly context: SortContext;
+  private readonly compare: (a: Item, b: Item) => number;
+  /** The last item of the result so far, once that has `limit` items. */
+  private last: Item | undefined;
+
+  constructor(context: SortContext, compare: (a: Item, b: Item) => number) {
+    this.context = context;
+    this.compare = compare;
+  }
+
+  wants(item: Item): boolean {
+    return this.last === undefined || this.compare(item, this.last) < 0;
+  }
+
+  get isFull(): boolean {
+    return this.items.length >= 2 * this.context.limit;
+  }
+
+  /** Sorts the items, drops those beyond the limit, and returns the rest. */
+  *sort(): Steps<readonly Item[]> {
+    const { state, budget, limit } = this.context;
+    const sorted = yield* sortInSteps(this.items, this.compare, { budget, runLength: state.thresholds.sortRunKeys });
+    this.items = sorted.slice(0, limit);
+    this.last = this.items[limit - 1] ?? this.last;
+    return this.items;
+  }
+}
+
+interface Valued {
+  readonly version: Version;
+  readonly value: Uint8Array;
+}
+
+/** The next item of a run that is being merged. */
+interface Head extends Valued {
+  readonly rest: Iterator<Version, undefined>;
+}
+
+class ValueSorter implements RangeSorter {
+  private readonly context: SortContext;
+  private readonly compare: (a: Valued, b: Valued) => number;
+  private readonly smallest: Smallest<Valued>;
+  /** The memory for values, which is also what a range may use of the record cache. */
+  private readonly bytesMax: number;
+  /** The memory of the items in `smallest`. */
+  private bytes = 0;
+  private largestBytes = 0;
+  private runs: (readonly Version[])[] = [];
+
+  constructor(context: SortContext, sign: 1 | -1) {
+    this.context = context;
+    this.compare = (a, b) => sign * compareBytes(a.value, b.value) || (a.version.key < b.version.key ? -1 : 1);
+    this.smallest = new Smallest(context, this.compare);
+    this.bytesMax = context.state.thresholds.recordCacheBytes / 2;
+  }
+
+  *add(versions: readonly Version[]): Steps<void> {
+    const { smallest } = this;
+    const { state, budget } = this.context;
+    let position = 0;
+    const upcoming = () => versions.slice(position, position + state.thresholds.readAheadRecords);
+    const readAhead = new ReadAhead(state.buffer, upcoming);
+    for (const version of versions) {
+      // After a snapshot has replaced the store, its engine may be closed. The cursor then refuses.
+      if (state.isReplaced) return;
+      const { value } = fetchUncached(state, version, readAhead);
+      position++;
+      if (smallest.wants({ version, value })) {
+        const item = { version, value: new Uint8Array(value) }; // the record shares its buffer with others
+        smallest.items.push(item);
+        this.bytes += bytesOf(item);
+        this.largestBytes = Math.max(this.largestBytes, bytesOf(item));
+        if (this.bytes > this.bytesMax) yield* this.endRun();
+        else if (smallest.isFull) this.bytes = (yield* smallest.sort()).reduce((sum, kept) => sum + bytesOf(kept), 0);
+      }
+      if (budget.spend(costOf(value))) yield;
+    }
+  }
+
+  *finish(): Steps<readonly Version[]> {
+    yield* this.endRun();
+    yield* this.mergeRuns();
+    return this.runs[0] ?? [];
+  }
+
+  private *endRun(): Steps<void> {
+    this.runs.push((yield* this.smallest.sort()).map(({ version }) => version));
+    this.smallest.items = [];
+    this.bytes = 0;
+    const count = this.runs.reduce((sum, { length }) => sum + length, 0);
+    if (count >= 2 * this.context.limit) yield* this.mergeRuns();
+  }
+
+  /** Merges all runs into one. It takes several passes if one value of each run would not fit into the memory. */
+  private *mergeRuns(): Steps<void> {
+    const width = Math.max(2, Math.floor(this.bytesMax / this.largestBytes));
+    while (this.runs.length > 1) this.runs.push(yield* this.merge(this.runs.splice(0, width)));
+  }
+
+  private *merge(runs: readonly (readonly Version[])[]): Steps<readonly Version[]> {
+    const { state, budget, limit } = this.context;
+    const heads = new Heap<Head>((a, b) => this.compare(a, b) < 0);
+    /** Reads the next item of a run, and returns whether the step is used up. */
+    const advance = (rest: Head["rest"]): boolean => {
+      const version = rest.next().value;
+      if (version === undefined || state.isReplaced) return false;
+      const { value } = fetchUncached(state, version);
+      heads.push({ version, value, rest });
+      return budget.spend(2 * costOf(value));
+    };
+    for (const run of runs) if (advance(run.values())) yield;
+    const merged: Version[] = [];
+    for (let head = heads.pop(); head !== undefined && merged.length < limit; head = heads.pop()) {
+      merged.push(head.version);
+      if (advance(head.rest)) yield;
+    }
+    return merged;
+  }
+}
+
+function bytesOf({ value }: Valued): number {
+  return value.length + VALUE_OVERHEAD_BYTES;
+}
+
+function costOf(value: Uint8Array): number {
+  return COST.readRecord + (COST.perKilobyte * value.length) / 1024;
+}
