@@ -29,7 +29,7 @@ image:
 useGlobals: auto
 
 # Additional flags for `keelson serve`, without the dashes. Example: {auto-compaction-retention: 1h}
-# auto-compaction-under-pressure defaults to if-new, which enables it for clusters that were bootstrapped with that setting.
+# auto-compaction-under-pressure defaults to if-new, which enables it for clusters that were bootstrapped with that setting, and without earlier history.
 # Set it to true to enable it for any cluster, or to false to disable it.
 flags: {}
 

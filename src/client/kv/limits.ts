@@ -13,6 +13,9 @@ type TxnRequest = MessageInitShape<typeof TxnRequestSchema>;
  */
 const NESTING_MAX = 2000;
 
+const NO_SPACE_ADVICE =
+  "if old values have filled the database, set auto-compaction-under-pressure=true on every member; otherwise delete keys, free disk space or raise quota-backend-bytes";
+
 /** Throws RpcError "invalid-argument" if the transaction is nested deeper than NESTING_MAX. */
 export function checkNesting(request: TxnRequest): void {
   if (measure(request).levels <= NESTING_MAX) return;
@@ -28,6 +31,7 @@ export function explainLimit(error: unknown, bytes: number, txn: TxnRequest = {}
     const limit = "the members' --max-request-bytes (default: 1572864)";
     return withAdvice(error, `the request has ${bytes} bytes; write less at once, or raise ${limit}`);
   }
+  if (name === "no-space") return withAdvice(error, NO_SPACE_ADVICE);
   if (name !== "too-many-operations") return error;
   const { levels, operations } = measure(txn);
   const size =

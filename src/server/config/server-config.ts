@@ -33,6 +33,10 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly initialClusterState: "new" | "existing" | "auto";
   /** --initial-cluster-token was given. */
   readonly isTokenExplicit?: boolean;
+  /** --auto-compaction-under-pressure was given. */
+  readonly isPressureFlagExplicit?: boolean;
+  /** --auto-compaction-retention was given as 0, which asks for the complete history. */
+  readonly retainsAllHistory?: boolean;
   /** Whether lease TTLs keep counting down while the member is stopped. Only for an embedded member without ports. */
   readonly carriesLeases?: boolean;
   /** Suppresses the startup warning about a data volume that is too small for the quota. */
@@ -140,6 +144,9 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
   const peerUrls = values["initial-advertise-peer-urls"].map(({ url }) => url);
   const initialCluster = initialClusterOf(values, gathered, peerUrls);
   const quota = values["quota-backend-bytes"];
+  const autoCompaction = autoCompactionOf(values, gathered);
+  const retainsAllHistory = autoCompaction.mode === "off" && gathered.settings.has("auto-compaction-retention");
+  const isPressureFlagExplicit = gathered.settings.has("auto-compaction-under-pressure");
   return {
     name: values.name,
     dataDir: values["data-dir"] || `${values.name}.etcd`,
@@ -167,8 +174,11 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
     learnersMax: values["max-learners"],
     corruptCheckMs: values["corrupt-check-time"],
     quotaBytes: quota < 0 ? Number.POSITIVE_INFINITY : quota || DEFAULT_QUOTA_BYTES,
-    autoCompaction: autoCompactionOf(values, gathered),
-    compactionUnderPressure: values["auto-compaction-under-pressure"],
+    autoCompaction,
+    compactionUnderPressure:
+      retainsAllHistory && !isPressureFlagExplicit ? "off" : values["auto-compaction-under-pressure"],
+    isPressureFlagExplicit,
+    retainsAllHistory,
     endsSpaceAlarm: values["initial-cluster-state"] === "auto",
     startDefragmentBytesMin: values["bootstrap-defrag-threshold-megabytes"] * 1024 ** 2,
     txnOperationsMax: values["max-txn-ops"],

@@ -18,5 +18,7 @@ export type StartConfig = Pick<
   | "forceNewCluster"
   | "forceDespiteLeader"
   | "compactionUnderPressure"
+  | "isPressureFlagExplicit"
+  | "retainsAllHistory"
 > &
   Pick<MemberConfig, "replicaLimits">;

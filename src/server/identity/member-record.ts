@@ -3,7 +3,7 @@
 //   transition           sets                                          clears
 //   create               the ids, the origin, catchingUp, formerIds, beganWithoutLog
 //   openedLog            logCreated, forced                            forcing
-//   started              peerUrls, compactsUnderPressure               moveId, isCopy, unfit, isLearner
+//   started              peerUrls, compacts*                           moveId, isCopy, unfit, isLearner
 //   caughtUp                                                           catchingUp
 //   foundCopy            isCopy
 //   foundOriginal                                                      isCopy
@@ -97,19 +97,27 @@ export class MemberRecord {
   started({
     peerUrls,
     compactsUnderPressure,
+    compactsByDefault = false,
   }: {
     peerUrls: readonly string[];
     compactsUnderPressure: boolean;
+    compactsByDefault?: boolean;
   }): readonly VotingBlocker[] {
     assert(!this.#identity.forked, "a diverged member can start only in a new epoch");
     const blockers = votingBlockersOf(this.#identity);
     const last = this.#identity;
-    const compacts = last.compactsUnderPressure ?? (compactsUnderPressure || undefined);
-    const isUnchanged = last.peerUrls?.join() === peerUrls.join() && last.compactsUnderPressure === compacts;
+    const marks = {
+      compactsUnderPressure: compactsUnderPressure || undefined,
+      compactsByDefault: compactsByDefault || undefined,
+    };
+    const isUnchanged =
+      last.peerUrls?.join() === peerUrls.join() &&
+      last.compactsUnderPressure === marks.compactsUnderPressure &&
+      last.compactsByDefault === marks.compactsByDefault;
     if (isUnchanged && (last.moveId ?? last.isLearner) === undefined && blockers.length === 0) return [];
     this.#write({
       peerUrls,
-      compactsUnderPressure: compacts,
+      ...marks,
       moveId: undefined,
       isLearner: undefined,
       ...NO_VOTING_BLOCKERS,

@@ -64,6 +64,7 @@ const schema = z.object({
   epoch: decimalId.optional(),
   relocation: z.array(mover).optional(),
   compactsUnderPressure: z.literal(true).optional(),
+  compactsByDefault: z.literal(true).optional(),
   memberId: decimalId.optional(),
   isBlank: z.boolean().optional(),
   hashes: z.array(z.object({ index: z.int(), hash: z.int() })).optional(),

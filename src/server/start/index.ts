@@ -16,5 +16,6 @@ export type { StorageAdapters } from "../storage/storage-adapters.ts";
 export type { UndecidedCause } from "./auto-start.ts";
 export { DataLossError } from "./data-loss.ts";
 export { type OpenedMember, openMember } from "./open-member.ts";
+export { mayCompactUnderPressure } from "./pressure-marks.ts";
 export { runAndRejoin } from "./rejoin.ts";
 export type { StartEvents } from "./start-host.ts";

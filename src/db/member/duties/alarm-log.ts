@@ -7,7 +7,8 @@ import type { EventLog } from "../ports.ts";
 const TEXTS: Readonly<Record<Alarm["type"], string>> = {
   nospace:
     "NOSPACE alarm: the cluster refuses writes. Delete keys and compact; or free disk space; or raise --quota-backend-bytes, or " +
-    "NODE_OPTIONS=--max-old-space-size and the container's memory if the keys need more. Then disarm the alarm, if it remains",
+    "NODE_OPTIONS=--max-old-space-size and the container's memory if the keys need more. Then disarm the alarm, if it remains. " +
+    "If old values have filled the database, set --auto-compaction-under-pressure=true on every member",
   corrupt:
     "CORRUPT alarm: the cluster refuses writes, because the data of this member differs from that of the others (member 0: compare them with " +
     "keelson endpoint hashkv --cluster). Replace the member, then disarm the alarm",
