@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { Client } from "../../src/client/index.ts";
 import type { Cluster } from "../../test/support/cluster/cluster.ts";
+import { certificatesFor } from "../../test/support/wire/certificates.ts";
 import { during, repeat, times } from "../repeat.ts";
 import { costOf, putMany } from "../typed-load.ts";
 import { targetOf } from "./client-rows.ts";
@@ -12,7 +13,7 @@ import { watchPrefixes } from "./watch-rows.ts";
 const VALUE = "v".repeat(256);
 const LARGE_VALUE = new Uint8Array(100_000).fill(0x61);
 
-interface Use {
+export interface Use {
   readonly name: string;
   /** Loads the workload's data. Runs once per cluster. */
   readonly fill?: (client: Client) => Promise<unknown>;
@@ -62,17 +63,22 @@ export function applicationRows(seconds: number): Row<Cluster>[] {
       work: (client) => repeat(100, during(seconds), () => client.put(newKey(), VALUE, { ttlSeconds: 3600 })),
     },
   ];
-  return uses.map(rowOf);
+  return uses.map((use) => rowOf("application", use));
 }
 
 /** A row warms up just before its first round, because a later row's keys or compactions would change its store. */
-function rowOf({ name, fill, prepare, work }: Use): Row<Cluster> {
+export function rowOf(group: string, { name, fill, prepare, work }: Use): Row<Cluster> {
   const warm = new WeakSet<Cluster>();
   return {
-    name: `application: ${name}`,
+    name: `${group}: ${name}`,
     async measure(cluster) {
       const { endpoints } = await targetOf(cluster);
-      await using client = new Client({ endpoints, requestTimeoutMs: 60_000, dialKeepAliveTimeoutMs: 60_000 });
+      await using client = new Client({
+        endpoints,
+        tls: endpoints[0]?.startsWith("https:") ? certificatesFor(endpoints[0]) : undefined,
+        requestTimeoutMs: 60_000,
+        dialKeepAliveTimeoutMs: 60_000,
+      });
       const round = async () => {
         using _prepared = await prepare?.(client, cluster);
         return await costOf(cluster, () => work(client));
@@ -91,7 +97,7 @@ function rowOf({ name, fill, prepare, work }: Use): Row<Cluster> {
   };
 }
 
-async function compact(client: Client): Promise<undefined> {
+export async function compact(client: Client): Promise<undefined> {
   await client.compact((await client.put("large", "")).header.revision, { physical: true });
 }
 
@@ -106,7 +112,7 @@ async function readHistory(client: Client, expected: number): Promise<number> {
   return count;
 }
 
-async function readPages(client: Client, expected: number): Promise<number> {
+export async function readPages(client: Client, expected: number): Promise<number> {
   let [from, revision, count] = ["listed/", 0, 0];
   for (let more = true; more; ) {
     const page = await client.get(from, { rangeEnd: "listed0", limit: 500, revision });

@@ -8,6 +8,7 @@ import { buildPreviousRelease, PREVIOUS_RELEASE } from "../previous-release.ts";
 import { applicationRows } from "./application-rows.ts";
 import { measureClient, measureImport, type Target, targetOf } from "./client-rows.ts";
 import { DelayedLinks } from "./delayed-links.ts";
+import { limitedMemoryRows, limitMemory, swapRow } from "./deployment-rows.ts";
 import { measureFailover } from "./failover-row.ts";
 import { Floor } from "./floor.ts";
 import { LIGHT_PUTS_PER_SECOND, measureLightUse } from "./light-row.ts";
@@ -27,6 +28,7 @@ const REPEATED_KEYS_MAX = 100_000;
 /** A round of light use is this many times as long as other rounds, because it makes so few calls. */
 const LIGHT_USE_ROUND_FACTOR = 5;
 const MEBIBYTE = 2 ** 20;
+const BASIC_ROWS = ["put, 1 client", "put, 100 clients", "linearizable get, 1 client", "linearizable get, 100 clients"];
 /** The rows of --brief: the basic workloads, and every workload in which etcd has been ahead with TLS. */
 const BRIEF_ROWS = [
   /^(put|linearizable get), (1 client|100 clients)/,
@@ -60,6 +62,13 @@ export interface Comparison {
 
 type Server = Pick<ClusterOptions, "product" | "checkout">;
 
+/** How the clusters of a group of rows differ from the others. */
+interface Setup {
+  readonly links?: DelayedLinks;
+  readonly secure?: boolean;
+  readonly limitsMemory?: boolean;
+}
+
 const OWN: Server = { product: "keelson" };
 
 export const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
@@ -86,10 +95,12 @@ export const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
 
 async function compareWithProduct(peer: Server, settings: Settings): Promise<Figure[]> {
   const { secure } = settings;
-  const clusters = async (servers: AsyncDisposableStack, links?: DelayedLinks): Promise<Pair<Cluster>> => {
+  const clusters = async (servers: AsyncDisposableStack, setup: Setup = {}): Promise<Pair<Cluster>> => {
     const start = async (server: Server): Promise<Cluster> => {
-      const options = { ...server, size: 3, secure };
-      const cluster = servers.use(await (links?.startCluster(options) ?? Cluster.start(options)));
+      const options = { ...server, size: 3, secure: setup.secure ?? secure };
+      const cluster = servers.use(await (setup.links?.startCluster(options) ?? Cluster.create(options)));
+      if (setup.limitsMemory) limitMemory(cluster);
+      if (setup.links === undefined) await cluster.startMembers();
       await fillKeys(cluster);
       return cluster;
     };
@@ -99,10 +110,18 @@ async function compareWithProduct(peer: Server, settings: Settings): Promise<Fig
   for (const roundTripMs of ROUND_TRIPS_MS) {
     await using links = new DelayedLinks(roundTripMs);
     figures.push(
-      ...(await measureChosen(delayedRows(links, settings), (servers) => clusters(servers, links), settings)),
+      ...(await measureChosen(delayedRows(links, settings), (servers) => clusters(servers, { links }), settings)),
     );
   }
-  if (!secure) figures.push(...(await measureChosen(applicationRows(settings.seconds), clusters, settings)));
+  if (!secure) {
+    const groups: readonly (readonly [Row<Cluster>[], Setup])[] = [
+      [applicationRows(settings.seconds), {}],
+      [tlsRows(settings), { secure: true }],
+      [limitedMemoryRows(settings.seconds), { limitsMemory: true }],
+    ];
+    for (const [rows, setup] of groups)
+      figures.push(...(await measureChosen(rows, (servers) => clusters(servers, setup), settings)));
+  }
   const products = async (): Promise<Pair<Server>> => ({ keelson: OWN, peer });
   return [...figures, ...(await measureChosen(newClusterRows(settings), products, settings))];
 }
@@ -195,9 +214,18 @@ function programRows<Side>(find: (side: Side) => Promise<Target>, settings: Sett
   );
 }
 
+/** Returns the rows with mutual TLS that run without --tls too. */
+function tlsRows(settings: Settings): Row<Cluster>[] {
+  const small = BASIC_ROWS.map(loopRow).map((row) =>
+    warmedRow(`mTLS: ${row.name}`, settings, async (cluster: Cluster, seconds) =>
+      loopReadings(await measureRow(cluster, row, seconds)),
+    ),
+  );
+  return [...small, swapRow(settings.seconds)];
+}
+
 function delayedRows(links: DelayedLinks, settings: Settings): Row<Cluster>[] {
-  const names = ["put, 1 client", "put, 100 clients", "linearizable get, 1 client", "linearizable get, 100 clients"];
-  return names.map(loopRow).map((row) =>
+  return BASIC_ROWS.map(loopRow).map((row) =>
     warmedRow(`${links.roundTripMs} ms between members: ${row.name}`, settings, async (cluster: Cluster, seconds) => {
       const [measured, roundTripMs] = await links.roundTripDuring(() => measureRow(cluster, row, seconds));
       return [...rateAndLatency(measured), ["round trip", roundTripMs, "ms"], ["failures", measured.failures, ""]];

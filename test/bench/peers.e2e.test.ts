@@ -7,6 +7,7 @@ import { test } from "node:test";
 import { applicationRows } from "../../bench/peer/application-rows.ts";
 import { measureClient } from "../../bench/peer/client-rows.ts";
 import { DelayedLinks } from "../../bench/peer/delayed-links.ts";
+import { limitedMemoryRows, limitMemory, swapRow } from "../../bench/peer/deployment-rows.ts";
 import { Floor, RECORD } from "../../bench/peer/floor.ts";
 import { measureLightUse } from "../../bench/peer/light-row.ts";
 import { loopRow, measureRow } from "../../bench/peer/loop-rows.ts";
@@ -51,6 +52,16 @@ test("the benchmark baseline acknowledges a record after the leader and a follow
 test("the application benchmark workloads run at 1% of their normal size", async () => {
   await using cluster = await Cluster.start({ product: "keelson" });
   for (const { name, measure } of applicationRows(0.02)) {
+    const [[, perSecond = 0] = []] = await measure(cluster);
+    assert.ok(perSecond > 0, name);
+  }
+});
+
+test("the deployment benchmark workloads run with mutual TLS and a memory limit", async () => {
+  await using cluster = await Cluster.create({ product: "keelson", secure: true });
+  limitMemory(cluster);
+  await cluster.startMembers();
+  for (const { name, measure } of [swapRow(0.05), ...limitedMemoryRows(0.02)]) {
     const [[, perSecond = 0] = []] = await measure(cluster);
     assert.ok(perSecond > 0, name);
   }
