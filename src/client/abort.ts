@@ -37,17 +37,19 @@ export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   };
 }
 
-/** Patches `signal.aborted` and `signal.throwIfAborted` to call `check` first, so that `check` can abort the signal. */
+/** Patches `aborted`, `reason` and `throwIfAborted` to call `check` first, so that `check` can abort the signal. */
 export function checkBeforeReads(signal: AbortSignal, check: () => void): void {
-  const isAborted = (): boolean => {
-    check();
-    // Call the original getter. Reading `signal.aborted` would call this function again.
-    return Reflect.get(AbortSignal.prototype, "aborted", signal);
-  };
-  Object.defineProperty(signal, "aborted", { get: isAborted });
+  for (const name of ["aborted", "reason"]) {
+    const get = (): unknown => {
+      check();
+      // Call the original getter. Reading the property would call this function again.
+      return Reflect.get(AbortSignal.prototype, name, signal);
+    };
+    Object.defineProperty(signal, name, { get });
+  }
   Object.defineProperty(signal, "throwIfAborted", {
     value: () => {
-      if (isAborted()) throw signal.reason;
+      if (signal.aborted) throw signal.reason;
     },
   });
 }

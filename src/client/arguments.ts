@@ -82,7 +82,7 @@ const SHOWN_LENGTH_MAX = 40;
  */
 export function checkOptions<T extends object>(method: string, options: T, rules: NoInfer<OptionRules<T>>): void {
   if (!options && options !== null) return;
-  if (!isRecord(options)) {
+  if (!isOptionsObject(options, rules)) {
     const hint = typeof options === "function" ? "; it takes no callback" : "";
     const names = namesOf(rules).join(", ");
     throw new TypeError(
@@ -169,9 +169,10 @@ function namesOf(rules: Readonly<Record<string, ValueRule>>): readonly string[] 
   return Object.keys(rules).filter((name) => rules[name]?.isInternal !== true);
 }
 
-/** Whether the value is an object whose data is in its properties, unlike a Date, a Map, an array or a signal. */
-function isRecord(value: unknown): boolean {
-  return Object.prototype.toString.call(value) === "[object Object]" || types.isModuleNamespaceObject(value);
+/** Returns false for a Date, a Map, an array or a signal, but true for an AbortController, which has a `signal`. */
+function isOptionsObject(value: unknown, rules: object): boolean {
+  if (Object.prototype.toString.call(value) === "[object Object]" || types.isModuleNamespaceObject(value)) return true;
+  return isObject(value) && "signal" in value && "signal" in rules;
 }
 
 function unknownOption(method: string, name: string, known: readonly string[]): TypeError {

@@ -221,10 +221,17 @@ describe("loosely typed values", () => {
   test("a falsy options argument means none, and an unknown option without a value is absent", async () => {
     for (const options of [false, 0, "", { ttl: undefined, EX: null }]) {
       await js.client.put("falsy", "1", options);
-      assert.equal(await js.client.increment("falsy", options), 2);
+      assert.equal(await js.client.increment("falsy", options === 0 ? false : options), 2);
       assert.equal(await js.client.lock("falsy", options, () => "held"), "held");
       assert.equal((await js.client.getKey("falsy", options)).lease, 0n);
     }
+  });
+
+  test("an AbortController serves as options", async () => {
+    const controller = new AbortController();
+    await client.get("k", controller);
+    controller.abort();
+    await assert.rejects(client.get("k", controller), { code: "cancelled" });
   });
 
   test("boolean options accept truthy values and words, and false is treated as absent for other options", async () => {
@@ -303,6 +310,7 @@ describe("an invalid argument fails with a one-line error and sends nothing", ()
     [() => new JsClient({ endpoints, tls: { ca: { path: "ca.crt" } } }), /ca must be PEM text or { file }/],
     [() => new JsClient({ endpoints, ssl: true }), /"ssl" would be ignored; did you mean tls\?$/],
     [() => new Client({ endpoints: `http://${endpoints}`, tls: {} }), /every endpoint begins with http:/],
+    [() => js.client.increment("k", 0), /pass the amount as an option: { by: 0 }$/],
     [() => js.client.put("k", "v", 60), /the options must be an object .*, not 60$/],
     [() => js.client.put("k", "v", "EX", 60), /the options must be an object .*, not "EX"$/],
     [() => js.client.put("k", "v", new Date()), /the options must be an object .*, not a Date$/],

@@ -76,8 +76,11 @@ export class OnceMark {
         throwIfEnded(client, signal);
         return await this.#detachLease(isOwn, call);
       });
-      // Don't add an `await` between this check and `cancelCleanup()`. `client.close()` could withdraw the claim in
-      // that gap, and the job would still run.
+      // An attempt that seemed to fail may have created the key. Its lease must not be revoked.
+      if (own !== undefined) this.#unusedLeases.delete(own.lease);
+      await this.#cleanUp(signal);
+      // Don't add an `await` after this check. In that gap, `client.close()` could withdraw the claim of a job that
+      // still runs, and an abort would stop a job that counts as run.
       throwIfEnded(client, signal);
     } catch (error) {
       const withdrawal = this.#mayExist ? this.#withdraw(isOwn, removal) : Promise.resolve();
@@ -87,9 +90,6 @@ export class OnceMark {
       grace[Symbol.dispose]();
     }
     cancelCleanup();
-    // An attempt that seemed to fail may have created the key. Its lease must not be revoked.
-    if (own !== undefined) this.#unusedLeases.delete(own.lease);
-    await this.#cleanUp(signal);
     return own?.createRevision;
   }
 
@@ -191,6 +191,7 @@ export class OnceMark {
   async #cleanUp(signal: AbortSignal | undefined, withdrawal?: Promise<unknown>): Promise<void> {
     const options = { bars: true, retriesInBackground: true, skipsQueue: true };
     const revocations = [...this.#unusedLeases].map((id) => revokeLease(connectionOf(this.#client), id, options));
+    this.#unusedLeases.clear();
     const done = Promise.allSettled([withdrawal, ...revocations]);
     await within(done, { timeMs: performance.now() + CLEANUP_MS, signals: [signal] });
   }

@@ -238,9 +238,10 @@ describe("once, rerun", () => {
     "a finished once job is not rerun if its lock is lost and writing its record is rejected",
     async (stage) => {
       let runs = 0;
-      const deposed = async ({ signal }: Turn): Promise<number> => {
+      const deposed = async (): Promise<number> => {
         if (++runs > 1) return runs;
-        await Promise.all([abortOf(signal), stage.other.delete("k#once/", { prefix: true })]);
+        await stage.other.delete("k#once/", { prefix: true });
+        await stage.sleep(5000); // the client notices the loss, but the job does not
         stage.onNextWrite(() => Promise.reject(new RpcError("resource-exhausted", "etcdserver: too many requests")));
         return runs;
       };

@@ -7,6 +7,7 @@ type Job = (signal: AbortSignal, stage: Stage) => Promise<unknown>;
 
 const STOPPING_JOBS: Record<string, Job> = {
   "polls its signal": (signal, stage) => stage.until(() => signal.aborted),
+  "polls the reason": (signal, stage) => stage.until(() => signal.reason !== undefined),
   "catches throwIfAborted": (signal, stage) =>
     stage.until(() => signal.throwIfAborted() ?? false).catch(() => undefined),
   "awaits the abort event": (signal) => abortOf(signal),
@@ -58,6 +59,20 @@ testOnStage('a "rerun" job that throws when it loses its lock runs again after e
     throw await abortOf(signal).finally(reconnect);
   };
   assert.deepEqual(await program.client.once("job", job, { ifInterrupted: "rerun" }), { ran: true, value: "done" });
+});
+
+testOnStage("a permanent job never starts with an aborted signal, whenever its call is cancelled", async (stage) => {
+  for (const method of ["Range", "Txn", "LeaseRevoke"]) {
+    const program = stage.program();
+    const cancel = new AbortController();
+    program.afterNext(method, () => cancel.abort(new Error("enough")));
+    const options = { keepSeconds: Number.POSITIVE_INFINITY, signal: cancel.signal };
+    await assert.rejects(
+      program.client.once("job", () => assert.fail("started"), options),
+      /enough/,
+    );
+    await stage.untilKeys("job", 0);
+  }
 });
 
 testOnStage("a timeout limits only the first read of a live map, but another abort stops the map", async (stage) => {
