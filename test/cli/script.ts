@@ -77,7 +77,7 @@ export const SCRIPT: readonly Step[] = [
   step("del a --prefix --prev-kv"),
   step("put a 1"),
   step("del a c --prev-kv -w json"),
-  step("del '' --prefix -w fields --prev-kv"),
+  step("del '' --from-key -w fields --prev-kv"),
   step("member list"),
   step("member list -w json"),
   step("member list -w fields"),

@@ -30,10 +30,28 @@ describe("commands in a script", { concurrency: 3 }, () => {
     assert.match(stderr, /--ttl is not supported in a transaction/);
   });
 
-  test("put warns of an empty value only if it comes from standard input", async () => {
-    assert.match((await run(["put", "empty"])).stderr, /^keelson: warning: standard input is empty/);
-    assert.equal((await client.getKey("empty"))?.text, "");
-    assert.equal((await run(["put", "empty", ""])).stderr, "");
+  test("put rejects an empty value only if it comes from standard input", async () => {
+    await client.put("emptied", "old");
+    for (const rest of [[], ["-"], ["--ttl=60"]]) {
+      const { status, stderr } = await run(["put", "emptied", ...rest]);
+      assert.deepEqual([status, (await client.getKey("emptied"))?.text], [2, "old"]);
+      assert.match(stderr, /^keelson: standard input is empty; .* put KEY ""\n$/);
+    }
+    assert.equal((await run(["put", "emptied", ""])).stderr, "");
+    assert.equal((await client.getKey("emptied"))?.text, "");
+  });
+
+  test("del rejects an empty prefix, also in a transaction", async () => {
+    await client.put("kept", "1");
+    const results = [await run(["del", "", "--prefix"]), await run(["txn"], '\ndel kept\ndel "" --prefix\n\n\n')];
+    for (const { status, stderr } of results) {
+      assert.equal(status, 2);
+      assert.match(stderr, /the prefix is empty; to delete all keys, use del "" --from-key\n$/);
+    }
+    assert.equal((await client.getKey("kept"))?.text, "1");
+  });
+
+  test("a warning that cannot be delivered doesn't fail a command", async () => {
     const unread = start(["get", "empty"], { env: { ETCDCTL_ENDPOINT: "misspelled" } });
     unread.closePipe("stderr");
     assert.equal(await unread.ended(), 0);

@@ -9,6 +9,7 @@ const HELP = `
 Examples:
   keelson del greeting
   keelson del users/ --prefix              keys with the prefix users/
+  keelson del "" --from-key                all keys
   keelson del a c --prev-kv                deletes and prints the range [a, c)`;
 
 export function delCommand(): Command {

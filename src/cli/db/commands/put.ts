@@ -43,9 +43,8 @@ async function readValue(value: string | undefined, { ignoreValue }: PutFlags): 
   // Without a notice, `put key=value` would seem to hang.
   if (process.stdin.isTTY === true) writeStderr("keelson: no value given; type it and press Ctrl-D\n");
   const input = await readStandardInput();
+  // The command before the pipe may have failed, or the value may be an unset variable without quotes.
   if (input.length === 0)
-    writeStderr(
-      'keelson: warning: standard input is empty, so the value is empty; if you intend that, pass "" as the value\n',
-    );
+    throw new ConfigError('standard input is empty; to write an empty value, pass it as an argument: put KEY ""');
   return input;
 }
