@@ -14,8 +14,9 @@
 import { CommanderError } from "commander";
 import { isSystemError, printable, stackOf, UsageError } from "../base/index.ts";
 import { InputError } from "../platform/input/index.ts";
-import { writeStderr } from "../platform/terminal/index.ts";
+import { writeStderr, writeStdout } from "../platform/terminal/index.ts";
 import { exitWhenOutputIsClosed } from "./closed-output.ts";
+import { COMMAND_GROUPS } from "./command-groups.ts";
 import { moveGlobalFlags, withBooleanValues } from "./db/leading-flags.ts";
 import { exitOnUnhandledSignals } from "./init-signals.ts";
 import { programFor } from "./program.ts";
@@ -26,14 +27,24 @@ await main(process.argv.slice(2));
 async function main(args: readonly string[]): Promise<void> {
   exitOnUnhandledSignals();
   exitWhenOutputIsClosed();
+  let words = args;
   try {
-    const words = normalizeArguments(args);
+    words = normalizeArguments(args);
     const program = await programFor(words);
     await program.parseAsync(words, { from: "user" });
     if (!process.exitCode) import.meta.saveCode?.();
   } catch (error) {
     reportError(error);
   }
+  if (process.exitCode) writeFailureOutput(words[0]);
+}
+
+function writeFailureOutput(command: string | undefined): void {
+  const entry = COMMAND_GROUPS.flatMap(({ entries }) => entries).find(({ name }) => name === command);
+  if (entry?.failureOutput === undefined || process.stdout.isTTY) return;
+  // The failure may be a full disk, and has already been reported.
+  process.stdout.removeAllListeners("error").on("error", () => {});
+  writeStdout(entry.failureOutput);
 }
 
 /** Rewrites `help X` as `X --help`. Otherwise, gives boolean flags a value and moves global flags after the command. */

@@ -7,6 +7,8 @@ import { PRODUCTS } from "../support/cluster/member-process.ts";
 import { skipWithout } from "../support/system-programs.ts";
 import { startShell } from "./shell.ts";
 
+const FAILED = "\nThe export failed, so this output is incomplete.\n";
+
 for (const product of PRODUCTS) {
   test(`export reads earlier revisions of ${product}`, {
     skip: product === "etcd" && skipWithout("etcd"),
@@ -44,7 +46,7 @@ for (const product of PRODUCTS) {
       assert.match(live.stderr, /compacted; use --snapshot/);
       const saved = await exportFrom("backup.db", `--rev=${revision - 1}`);
       assert.match(saved.stderr, new RegExp(`revisions ${revision} to ${revision + 1}, .* an older backup`));
-      assert.deepEqual([live.status, saved.status, live.stdout + saved.stdout], [1, 2, ""]);
+      assert.deepEqual([live.status, saved.status, live.stdout, saved.stdout], [1, 2, FAILED, FAILED]);
     });
 
     await t.test("a corrupt or truncated backup prints no record", async () => {
@@ -56,7 +58,7 @@ for (const product of PRODUCTS) {
         writeFileSync(path.join(directory, "corrupt.db"), bytes);
         const { status, stdout, stderr } = await exportFrom("corrupt.db", `--rev=${revision}`, ...flags);
         assert.match(stderr, message);
-        assert.deepEqual([status, stdout], [2, ""]);
+        assert.deepEqual([status, stdout], [2, FAILED]);
       }
     });
 

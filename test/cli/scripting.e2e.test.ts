@@ -51,6 +51,26 @@ describe("commands in a script", { concurrency: 3 }, () => {
     assert.equal((await client.getKey("kept"))?.text, "1");
   });
 
+  test("import rejects the output of a failed export, but not of an empty one", async () => {
+    for (const flag of ["--rev=999999", "--rev=", "--snapshot=missing.db", "--data-dir=missing"]) {
+      const { status, stderr } = await run(["import"], (await run(["export", flag])).stdout);
+      assert.equal(status, 2, flag);
+      assert.match(stderr, /it is the output of an export that failed\n$/);
+    }
+    assert.deepEqual([(await run(["export", "none/"])).stdout, (await run(["import"], "")).status], ["", 0]);
+  });
+
+  test("import rejects the output of an export that is killed between two requests", async () => {
+    const value = "x".repeat(70_000);
+    await Promise.all(Array.from({ length: 200 }, (_, at) => client.put(`killed/${at}`, value)));
+    await using cable = await Cable.to(endpoint);
+    const command = start(["export", "killed/", `--endpoints=${cable.endpoint}`]);
+    await command.prints(value);
+    cable.hold();
+    await command.stop("SIGKILL");
+    assert.equal((await run(["import"], command.stdout)).status, 2);
+  });
+
   test("a warning that cannot be delivered doesn't fail a command", async () => {
     const unread = start(["get", "empty"], { env: { ETCDCTL_ENDPOINT: "misspelled" } });
     unread.closePipe("stderr");

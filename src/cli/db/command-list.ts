@@ -1,5 +1,6 @@
 // The database commands: key-value commands first, then administrative commands.
 import type { CommandEntry } from "../command-entry.ts";
+import { FAILED_EXPORT_LINE } from "./transfer/failed-export.ts";
 
 export const DATABASE_COMMANDS: readonly CommandEntry[] = [
   {
@@ -36,6 +37,7 @@ export const DATABASE_COMMANDS: readonly CommandEntry[] = [
     name: "export",
     summary: "export keys and values as JSON Lines",
     load: async () => (await import("./commands/export.ts")).exportCommand(),
+    failureOutput: `\n${FAILED_EXPORT_LINE}`,
   },
   {
     name: "import",

@@ -5,6 +5,7 @@ import { JsonError, printable, splitJsonRecords } from "../../../base/index.ts";
 import type { KeyValue } from "../../../client/index.ts";
 import { InputError } from "../../../platform/input/index.ts";
 import { quote } from "../quoted-text.ts";
+import { FAILED_EXPORT_LINE } from "./failed-export.ts";
 
 /** The maximum number of keys in one import, which holds them all in memory. */
 export const IMPORT_KEYS_MAX = 2_000_000;
@@ -45,6 +46,7 @@ export function formatRecord({ key, value }: Pick<KeyValue, "key" | "value">): s
  * seem to have Consul's base64 values, they are still read as text, and `warn` receives an explanation.
  */
 export function parseKeyFile(text: string, warn?: (warning: string) => void): readonly Entry[] {
+  if (text.endsWith(FAILED_EXPORT_LINE)) throw new InputError("it is the output of an export that failed");
   const ambiguous: Entry[] = [];
   const entries = new Map<string, Entry>();
   for (const entry of parseEntries(text, ambiguous)) {
