@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import path from "node:path";
 import { describe, test } from "node:test";
 import { Cable } from "../support/cable.ts";
+import { freePortPairs } from "../support/cluster/ports.ts";
 import { ROOT } from "../support/repository.ts";
 import { skipWithout } from "../support/system-programs.ts";
 import { startShell } from "./shell.ts";
@@ -126,6 +127,35 @@ describe("commands in a script", { concurrency: 3 }, () => {
     const check = start(["check", valid, "stale.edn"]);
     check.closePipe();
     assert.deepEqual([await check.ended(), check.stderr], [1, ""]);
+  });
+
+  for (const line of ["course steps", "course simple-1", "course run simple-1"]) {
+    test(`a closed pipe doesn't let a failing replica pass ${line}`, async () => {
+      const command = start([...line.split(" "), "--replica=false"]);
+      command.closePipe();
+      assert.ok([1, 141].includes((await command.ended()) ?? 0), command.stderr);
+    });
+  }
+
+  test("a closed pipe doesn't hide that cert show cannot read a later file", async () => {
+    await run(["cert", "ca", "--dir=shown"]);
+    const command = start(["cert", "show", "shown/ca.crt", "shown/ca.crt", "shown/missing.crt"]);
+    command.closePipe();
+    assert.equal(await command.ended(), 2);
+  });
+
+  test("a closed pipe doesn't hide that dev --once cannot start", async () => {
+    const ports = `--ports=${(await freePortPairs(3)).join()}`;
+    const command = start(["dev", "--once", "--data-dir=unstartable", ports, "--", "--no-such-flag"]);
+    command.closePipe();
+    assert.equal(await command.ended(), 1, command.stderr);
+  });
+
+  test("txn runs although its prompts meet a closed pipe", async () => {
+    const command = start(["txn", "--interactive"]);
+    command.closePipe();
+    command.write("\nput prompted 1\n\n\n");
+    assert.deepEqual([await command.ended(), (await client.getKey("prompted"))?.text], [0, "1"]);
   });
 
   test("the commands that cert suggests work when pasted", async () => {

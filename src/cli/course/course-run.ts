@@ -12,6 +12,7 @@ import {
 } from "../../course/report/index.ts";
 import type { CourseDisplay, RunResult } from "../../course/runner/index.ts";
 import { wantsColors, writeStderr, writeStdout } from "../../platform/terminal/index.ts";
+import { failWhenOutputIsClosed } from "../closed-output.ts";
 import { finishRuns, killReplicasOnSignals, runConfigs } from "./course.ts";
 import { COURSE_CONFIGS, loadConfigs } from "./course-configs.ts";
 import { DEFAULT_REPLICAS, findReplica } from "./find-replica.ts";
@@ -53,6 +54,7 @@ async function run(
   );
   const colors = wantsColors(process.stdout, process.env);
   killReplicasOnSignals();
+  failWhenOutputIsClosed();
   // Use stderr, so that stdout matches the course's simulator.
   if (replica === undefined) writeStderr(`Testing ${command.text}\n`);
   const results: RunResult[] = [];

@@ -6,6 +6,7 @@ import { didYouMean, shellWords, similarNames } from "../../base/index.ts";
 import { formatTotals, STEP_REPORT_FORMATS, untestedLines } from "../../course/report/index.ts";
 import { isCompleted, runSteps, STEPS, type Step, type StepResult, stepsFor } from "../../course/steps/index.ts";
 import { writeStdout } from "../../platform/terminal/index.ts";
+import { failWhenOutputIsClosed } from "../closed-output.ts";
 import { ConfigError, integer } from "../flags.ts";
 import { manualPage, packageVersion, programName } from "../package.ts";
 import { Checklist } from "./checklist.ts";
@@ -79,6 +80,7 @@ async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
   requireDirectory("--out", flags.out);
   for (const { file } of reports) requireWritable("--report", file);
   killReplicasOnSignals();
+  failWhenOutputIsClosed();
   const seed = String(flags.seed ?? randomInt(1_000_000_000));
   writeStdout(`${notice ?? `Testing ${command.text}`}\n`);
   const checklist = new Checklist(steps);

@@ -16,6 +16,7 @@ import {
   seedsFrom,
 } from "../../course/runner/index.ts";
 import { wantsColors, writeStderr, writeStdout } from "../../platform/terminal/index.ts";
+import { failWhenOutputIsClosed } from "../closed-output.ts";
 import { integer } from "../flags.ts";
 import { manualPage, packageVersion, programName } from "../package.ts";
 import { shardBaseOption, shardOption } from "../shard-flags.ts";
@@ -104,6 +105,7 @@ async function runCourse(names: readonly string[], options: CourseOptions): Prom
   if (options.trace !== undefined) requireWritable("--trace", options.trace);
   const shard = openShard(options, { configs, replica: command.text });
   killReplicasOnSignals();
+  failWhenOutputIsClosed();
   if (notice !== undefined) writeStdout(`${notice}\n`);
   else if (options.replica === undefined) writeStderr(`Testing ${command.text}\n`);
   const total = shard === undefined ? configs.length * options.repeat : shard.size - shard.results.length;
@@ -137,7 +139,7 @@ export function printResults(results: readonly ReportedRun[]): void {
 /** Sets the exit status. With --view, opens the trace viewer; otherwise prints the viewer command if a run failed. */
 export async function finishRuns(results: readonly ViewedRun[], { view }: Pick<CourseOptions, "view">): Promise<void> {
   const failed = results.filter(({ passed }) => !passed);
-  if (failed.length > 0) process.exitCode = 1;
+  process.exitCode ||= failed.length > 0 ? 1 : 0;
   const traces = (runs: readonly ViewedRun[]) => tracesIn(runs.map(({ directory }) => directory));
   const failedFirst = [...failed, ...results.filter(({ passed }) => passed)];
   if (view === true) return showSite({ page: "trace.html", files: traces(failedFirst), open: true });

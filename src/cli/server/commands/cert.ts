@@ -211,6 +211,7 @@ function showCommand(): Command {
 }
 
 async function show(files: readonly string[]): Promise<void> {
+  continueWhenOutputIsClosed();
   for (const file of files) {
     for (const facts of await withFileContext(file, () => readCertificateInfo(readPemFile(file)))) {
       writeStdout(describeCertificate(file, facts));

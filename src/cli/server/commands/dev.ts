@@ -13,6 +13,7 @@ import {
   portsFrom,
   prepareCluster,
 } from "../../../server/dev/index.ts";
+import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { ConfigError, integer, listOf } from "../../flags.ts";
 import { gettingStartedText } from "../getting-started.ts";
 
@@ -65,6 +66,7 @@ async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
     );
   const plan = await planAndPrepareCluster(flags);
   ignoreUserSignals();
+  if (flags.once === true) continueWhenOutputIsClosed();
   const signal = nextSignal();
   print(`starting three members on 127.0.0.1, data and logs in ${path.relative("", plan.directory) || "."}`);
   const cluster = startCluster(plan, extra);
