@@ -22,6 +22,19 @@ async function checkTtl({ client, run }: typeof shell): Promise<void> {
 
 test("put --ttl works with etcd", { skip: skipWithout("etcd") }, async () => checkTtl(await startShell("etcd")));
 
+for (const product of ["keelson", "etcd"] as const) {
+  const skip = product === "etcd" && skipWithout("etcd");
+  test(`history says when ${product} has compacted it`, { skip }, async () => {
+    const { client, run } = await startShell(product);
+    for (const key of ["a", "b", "b"]) await client.put(key, "1");
+    assert.deepEqual(await run(["history", "a"]), { status: 0, stdout: "       2  put     1\n", stderr: "" });
+    await run(["compact", "4"]);
+    const stderr = "keelson: the history has been compacted, so changes before revision 4 are not shown\n";
+    assert.deepEqual(await run(["history", "a"]), { status: 0, stdout: "", stderr });
+    assert.deepEqual(await run(["history", "", "--prefix"]), { status: 0, stdout: "       4  put     b  1\n", stderr });
+  });
+}
+
 describe("commands in a script", { concurrency: 3 }, () => {
   test("put --ttl attaches a lease", () => checkTtl(shell));
 
