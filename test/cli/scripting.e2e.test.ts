@@ -164,6 +164,20 @@ describe("commands in a script", { concurrency: 3 }, () => {
     assert.equal(await command.ended(), 1, command.stderr);
   });
 
+  test("dev creates no cluster beside restored data, but starts an existing one with a warning", async () => {
+    const ports = `--ports=${(await freePortPairs(3)).join()}`;
+    const dev = (name: string) => run(["dev", "--once", `--data-dir=${name}`, ports, "--", "--election-timeout=500"]);
+    await run(["snapshot", "save", "dev.db"]);
+    assert.equal((await dev("existing")).status, 0);
+    for (const [name, expected] of Object.entries({ restored: 2, existing: 0 })) {
+      assert.equal((await run(["snapshot", "restore", "dev.db", `--data-dir=${name}`])).status, 0);
+      const { status, stderr } = await dev(name);
+      assert.match(stderr, /holds the data of a restored .* run it with keelson serve --data-dir/);
+      assert.equal(status, expected);
+    }
+    assert.ok(!existsSync(path.join(directory, "restored/m1")));
+  });
+
   test("txn runs although its prompts meet a closed pipe", async () => {
     const command = start(["txn", "--interactive"]);
     command.closePipe();

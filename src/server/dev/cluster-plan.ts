@@ -45,13 +45,17 @@ type PlanFile = z.infer<typeof planFileSchema>;
 
 /**
  * Returns the cluster plan for a directory. An existing cluster's URLs cannot change, so this throws ServerConfigError
- * if `askedPorts` differ from its ports, or if `hasTls` is set and the cluster was created without TLS.
+ * if `askedPorts` differ from its ports, or if `hasTls` is set and the cluster was created without TLS. It also throws
+ * instead of creating an empty cluster beside other data.
  */
 export function planCluster(
   directory: string,
   { askedPorts, hasTls }: { readonly askedPorts: readonly number[] | undefined; readonly hasTls: boolean },
 ): ClusterPlan {
   const file = existingCluster(directory);
+  const ignoredData = describeIgnoredData(directory);
+  if (file === undefined && ignoredData !== undefined)
+    throw new ServerConfigError(`${ignoredData}, or choose another --data-dir for an empty cluster`);
   const existingPorts = file?.clientPorts;
   if (file !== undefined && hasTls && file.tls !== true)
     throw new ServerConfigError(`the cluster in ${directory} was created without --tls; choose another --data-dir`);
@@ -66,6 +70,12 @@ export function planCluster(
     return { name, clientPort, peerPort: clientPort + 1, dataDirectory, logFile: path.join(directory, `${name}.log`) };
   });
   return { directory, members, hasTls: hasTls || file?.tls === true };
+}
+
+/** Describes the data of a single member that is directly in `directory`, as after a restore, if there is any. */
+export function describeIgnoredData(directory: string): string | undefined {
+  if (!existsSync(path.join(directory, "member"))) return undefined;
+  return `${directory} holds the data of a restored or separately started member, which keelson dev does not use; run it with keelson serve --data-dir`;
 }
 
 /** Writes the plan to its directory, which is created if it does not exist. Throws ServerConfigError if that fails. */

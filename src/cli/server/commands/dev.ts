@@ -8,6 +8,7 @@ import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import {
   type ClusterPlan,
   DevCluster,
+  describeIgnoredData,
   ignoreUserSignals,
   planCluster,
   portsFrom,
@@ -55,7 +56,7 @@ export function devCommand(): Command {
 const HELP = `
 The default client ports are 2379, 22379 and 32379. Press Ctrl-C to stop all members. Their data is kept for the next run.
 
-Exit status: 0 stopped, 1 a member cannot start or --once was interrupted, 2 invalid flags or a port in use`;
+Exit status: 0 stopped, 1 a member cannot start or --once was interrupted, 2 invalid flags, a port in use, or other data in the directory`;
 
 async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
   const [first] = extra;
@@ -85,6 +86,8 @@ async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
 
 async function planAndPrepareCluster(flags: DevFlags): Promise<ClusterPlan> {
   const plan = planCluster(path.resolve(flags.dataDir), { askedPorts: requestedPorts(flags), hasTls: flags.tls });
+  const ignoredData = describeIgnoredData(plan.directory);
+  if (ignoredData !== undefined) writeStderr(`keelson dev: warning: ${ignoredData}\n`);
   await prepareCluster(plan);
   return plan;
 }
