@@ -138,7 +138,7 @@ test("EDN: [key value] pairs are distinguished from the [from to] argument of a 
   assert.equal(verdict(keyed), "linearizable cas-register 4");
   assert.equal(verdict(keyed.replace(":value [7 2]}", ":value [7 1]}")), "not-linearizable cas-register 4");
   const plain = edn("0 :invoke :cas :value [1 2]", "0 :info :cas :value [1 2]", "1 :invoke :read :value nil");
-  assert.equal(verdict(plain), "linearizable cas-register 2");
+  assert.equal(verdict(plain), "unknown cas-register 2");
   const vectors = edn(
     "0 :invoke :write :value [7 1]",
     "0 :ok :write :value [7 1]",

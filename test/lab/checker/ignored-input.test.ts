@@ -237,6 +237,38 @@ test("results and keys that the model doesn't read get a warning", () => {
   for (const [history, expected] of cases) assert.match(warnings(jsonLines(history)).join("\n"), expected);
 });
 
+test("a history is not called linearizable if an operation or an observation was not checked", () => {
+  const log = "0 :invoke :write 1\n0 :ok :write 1\n";
+  const unchecked = [
+    "[]",
+    "0 :invoke :write 1\n0 :fail :write 1",
+    `${log}:final :invoke :read nil\n:final :ok :read nil`,
+    `${log}c1 :invoke :read nil\nc1 :ok :read 9`,
+    `${log}1 :invoke :read :x nil\n1 :ok :read 1 9`,
+    trace([...traced("1").slice(0, 3), { ...traced("9")[3], type: "client-result" }]),
+    jsonLines([0, 2].map((call) => ({ process: "a", f: "increment", output: 1, call, return: call + 1 }))),
+    jsonLines([
+      { ...WRITE, f: "add" },
+      { ...READ, f: "contains", value: 1, output: 0 },
+    ]),
+    jsonLines([{ ...WRITE, f: "cas", value: [null, 1], output: 0 }]),
+    jsonLines([{ ...WRITE, f: "lock", value: null, output: false }]),
+    jsonLines([
+      { ...WRITE, f: "add", key: "a" },
+      { ...READ, output: 0 },
+    ]),
+  ];
+  for (const text of unchecked) assert.match(verdict(text), /^unknown /, text);
+  assert.match(verdict(`${log}:final :invoke :read nil\n1 :invoke :read nil\n1 :ok :read 9`), /^not-linearizable /);
+  const checked = [
+    `${log}:nemesis :invoke :start nil\n1 :invoke :read nil\n1 :ok :read 1 :hint 3`,
+    jsonLines([{ ...WRITE, output: { revision: 7 }, node: "n1" }, READ]),
+    jsonLines([{ ...WRITE, output: 0 }, READ]),
+    jsonLines([{ ...WRITE, f: "add", output: "done" }, READ]),
+  ];
+  for (const text of checked) assert.match(verdict(text), /^linearizable /, text);
+});
+
 test("a failed cas writes nothing, with [key value] pairs and in the transactions model", () => {
   const write = { ...WRITE, value: ["k", 1] };
   const cas = { process: "a", f: "cas", value: ["k", [5, 6]], call: 2, return: 3 };

@@ -88,8 +88,9 @@ owner-aware-mutex (acquire, release), counter (add, increment, decrement, read),
 fifo-queue and unordered-queue (enqueue, dequeue, drain), transactions (lists of steps on several keys).
 Documentation: ${manualPage("lab/checker")}
 
-Exit status: 0 linearizable, 1 not linearizable, 2 invalid input or flags, 3 unknown because a limit was reached.
-If several files have different results, the order of precedence is 2, 1, 3, 0.
+Exit status: 0 linearizable, 1 not linearizable, 2 invalid input or flags, 3 unknown, because a limit was reached
+or a part of the history could not be checked. If several files have different results,
+the order of precedence is 2, 1, 3, 0.
 
 Examples:
   keelson check examples/history.edn

@@ -87,7 +87,8 @@ function withoutNamespace(keyword: string): string {
 function parseEventVector(items: readonly EdnValue[], { line, skipped }: ParseContext): Fields | undefined {
   const [process, type, f, value, reason] = items;
   if (type?.kind !== "keyword" || !TYPES.has(type.name) || process === undefined || f === undefined) return undefined;
-  if (reason !== undefined && (type.name === ":invoke" || type.name === ":ok")) skipExtraValues(skipped, line);
+  if (reason !== undefined && (type.name === ":invoke" || type.name === ":ok"))
+    skipExtraValues(skipped, { item: reason, line });
   const valueOrReason = type.name === ":fail" ? (reason ?? value) : value;
   return new Map(
     Object.entries({ process, type, f, ...(valueOrReason === undefined ? {} : { value: valueOrReason }) }),

@@ -33,7 +33,7 @@ export function* readJepsenLog(text: string, skipped: SkippedInput): Generator<H
     const match = EVENT.exec(message);
     if (match === null) {
       if (ALMOST_EVENT.test(message)) {
-        skipped.warnings.add(
+        skipped.warnings.addUnchecked(
           "line",
           number,
           () => `ignoring ${excerpt(message)}: expected an event like "3 :ok :read 1"`,
@@ -85,7 +85,8 @@ function loggedValue(text: string, { type, line, skipped }: LoggedEvent): CellVa
   const reader = new EdnReader(text, { firstLine: line });
   const [first, second, third] = [reader.next(), reader.next(), reader.next()];
   if (first === undefined) return null;
-  if (second !== undefined && (type === "invoke" || type === "ok")) skipExtraValues(skipped, line);
+  if (second !== undefined && (type === "invoke" || type === "ok"))
+    skipExtraValues(skipped, { item: second.value, line });
   const reason = third === undefined ? second : undefined;
   return cellValueOfEdn(type === "fail" ? (reason ?? first).value : first.value);
 }

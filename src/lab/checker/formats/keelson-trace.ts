@@ -60,7 +60,7 @@ function* eventsOf(lines: Iterable<JsonLine>, skipped: SkippedInput): Generator<
     } else if (operation !== undefined && fields["client"] !== undefined) {
       const reason = (): string =>
         `ignoring a line of type ${excerpt(String(type))}: expected client-invoke or client-return`;
-      skipped.warnings.add("type", line, reason);
+      skipped.warnings.addUnchecked("type", line, reason);
     }
   }
   if (lacksCalls) throw new HistoryFormatError(0, NO_CALLS);

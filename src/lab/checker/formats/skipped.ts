@@ -1,5 +1,6 @@
 // The record of input that a format's reader skips.
 
+import type { EdnValue } from "./edn.ts";
 import type { UnknownFields } from "./unknown-fields.ts";
 import type { Warnings } from "./warnings.ts";
 
@@ -15,14 +16,19 @@ export function skipHelperProcess(
   { process, line }: { process: string; line: number },
 ): void {
   if (/^:?nemesis$/.test(process)) return;
-  warnings.add("helper", line, () => `ignoring a call of process ${process}: give clients numbers, not keywords`);
+  warnings.addUnchecked(
+    "helper",
+    line,
+    () => `ignoring a call of process ${process}: give clients numbers, not keywords`,
+  );
 }
 
-/** Warns about extra values after the result of an event in a log line or an EDN vector. */
-export function skipExtraValues({ warnings }: SkippedInput, line: number): void {
-  warnings.add(
-    "extra values",
-    line,
-    () => "ignoring extra items after the value: write a key and a value as [key value]",
-  );
+/**
+ * Warns about items after the value of an event in a log line or an EDN vector. A keyword begins a note, such as
+ * `:hint 3`. Any other item is probably the real value, which follows a key.
+ */
+export function skipExtraValues({ warnings }: SkippedInput, { item, line }: { item: EdnValue; line: number }): void {
+  const reason = (): string => "ignoring extra items after the value: write a key and a value as [key value]";
+  if (item.kind === "keyword") warnings.add("note", line, reason);
+  else warnings.addUnchecked("extra values", line, reason);
 }

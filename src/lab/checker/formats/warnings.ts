@@ -5,23 +5,33 @@ export interface HistoryWarning {
   readonly line: number;
   /** A one-line description of what was ignored. */
   readonly reason: string;
+  /** Set if the ignored part could contain a violation. The verdict is then "unknown" instead of "linearizable". */
+  readonly mayHideViolation?: true;
 }
 
 /** Keeps the first warning of each kind, and counts the others. */
 export class Warnings {
   readonly #byKind = new Map<string, { readonly first: HistoryWarning; count: number }>();
 
-  /** `reason` is called only for the first warning of its kind. */
+  /** Notes input that the check does not need. `reason` is called only for the first warning of its kind. */
   add(kind: string, line: number, reason: () => string): void {
-    const known = this.#byKind.get(kind);
-    if (known === undefined) this.#byKind.set(kind, { first: { line, reason: reason() }, count: 1 });
-    else known.count += 1;
+    this.#count(kind, () => ({ line, reason: reason() }));
+  }
+
+  /** Like `add`, for an operation or an observation that should have been checked, but is not. */
+  addUnchecked(kind: string, line: number, reason: () => string): void {
+    this.#count(kind, () => ({ line, reason: reason(), mayHideViolation: true }));
   }
 
   list(): readonly HistoryWarning[] {
-    return Array.from(this.#byKind.values(), ({ first: { line, reason }, count }) => ({
-      line,
-      reason: count === 1 ? reason : `${reason} (and ${count - 1} more like it)`,
-    }));
+    return Array.from(this.#byKind.values(), ({ first, count }) =>
+      count === 1 ? first : { ...first, reason: `${first.reason} (and ${count - 1} more like it)` },
+    );
+  }
+
+  #count(kind: string, create: () => HistoryWarning): void {
+    const known = this.#byKind.get(kind);
+    if (known === undefined) this.#byKind.set(kind, { first: create(), count: 1 });
+    else known.count += 1;
   }
 }

@@ -142,6 +142,11 @@ function check(history: RecordedHistory, options: RecordedCheckOptions): Recorde
   }
   if (best === undefined) throw new RangeError("no initial value to check with");
   if (best.verdict === "malformed") return best;
+  const unchecked = warnings.find(({ mayHideViolation }) => mayHideViolation);
+  if (best.verdict === "linearizable" && unchecked !== undefined) {
+    const reason = `no violation was found, but the check is incomplete: ${unchecked.reason}`;
+    return { ...counts, verdict: "unknown", reason, parts: best.parts, initial: best.initial, steps };
+  }
   if (best.verdict !== "not-linearizable") return { ...best, steps };
   const [first, ...others] = best.violations;
   const remark = first && unwrittenValue(first.blocked, all, best);

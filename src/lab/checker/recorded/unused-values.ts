@@ -20,11 +20,11 @@ export function unusedValues(
   const successful = operations.filter(({ recorded }) => recorded.outcome === "ok");
   if (successful.length === 0) {
     const cause = operations.length === 0 ? "the history has no operations" : "no operation returned successfully";
-    warnings.add("vacuous", 0, () => `${cause}, so the verdict says nothing about the system`);
+    warnings.addUnchecked("vacuous", 0, () => `${cause}, so the verdict says nothing about the system`);
   }
   for (const { recorded, verb, key } of operations) {
     if (!hasKeys || key !== undefined || verb === "txn") continue;
-    warnings.add(
+    warnings.addUnchecked(
       "key",
       recorded.line,
       () => `${recorded.name} names no key, so it is checked separately from all keys`,
@@ -33,7 +33,7 @@ export function unusedValues(
   for (const operation of successful) {
     if (OBSERVERS.has(operation.verb)) checkArgument(operation, warnings);
     // In a trace, the result of a write is only display text for the viewer.
-    else if (format !== "trace" && !isResultAccountedFor(operation, model)) warnOfResult(operation, warnings);
+    else if (format !== "trace" && !isResultAccountedFor(operation, model)) warnOfResult(operation, model, warnings);
   }
   return warnings.list();
 }
@@ -57,7 +57,8 @@ function isResultAccountedFor({ recorded, verb, input, output }: KeyedOperation,
   return isConfirmation || isSame(output, input) || isSame(recorded.output, recorded.input);
 }
 
-function warnOfResult({ recorded, verb, output }: KeyedOperation, warnings: Warnings): void {
+function warnOfResult(operation: KeyedOperation, model: ModelName, warnings: Warnings): void {
+  const { recorded, verb, output } = operation;
   const { name, line, returnLine = line } = recorded;
   if (verb === "cas" && output === false) {
     warnings.add(
@@ -68,7 +69,16 @@ function warnOfResult({ recorded, verb, output }: KeyedOperation, warnings: Warn
     return;
   }
   const consequence = verb === "contains" ? "only true and false are checked" : "it counts as successful";
-  warnings.add("result", returnLine, () => `ignoring the result ${describeValue(output)} of ${name}: ${consequence}`);
+  const reason = (): string => `ignoring the result ${describeValue(output)} of ${name}: ${consequence}`;
+  if (isObservation(operation, model)) warnings.addUnchecked("observation", returnLine, reason);
+  else warnings.add("result", returnLine, reason);
+}
+
+/** Whether an ignored result reports the state that the operation found, instead of acknowledging a write. */
+function isObservation({ verb, output }: KeyedOperation, model: ModelName): boolean {
+  const text = typeof output === "string" ? output : describeValue(output);
+  if (verb === "cas" || verb === "acquire") return text === "false" || text === "0";
+  return verb === "contains" || (model === "counter" && /^-?\d/.test(text));
 }
 
 function isSame(left: CellValue, right: CellValue): boolean {
