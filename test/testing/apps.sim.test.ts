@@ -47,6 +47,65 @@ test("a supervisor restarts an app after an exit and a failed call, but not afte
   await assert.rejects(failure, /seed 1 fails: in life 3/);
 });
 
+type Main = (context: { client: Client }, life: number) => unknown;
+
+/** Runs `main` under a supervisor, until `run` returns. */
+function supervise(main: Main, run: (sim: Simulation) => Promise<unknown>, seeds = 1): Promise<void> {
+  return simulate({ seeds }, async (sim) => {
+    let lives = 0;
+    sim.app("w", async (context) => void (await main(context, ++lives)), { restart: true });
+    await run(sim);
+  });
+}
+
+test("a seed fails if a supervised app never starts", async () => {
+  const chaos = (sim: Simulation) => sim.chaos(10_000);
+  const exits = /the app w never starts: every time, it exits with status 1\n/;
+  await assert.rejects(
+    supervise(() => process.exit(1), chaos),
+    exits,
+  );
+  await assert.rejects(
+    supervise(
+      () => sleep(3000).then(() => process.exit(1)),
+      (sim) => sim.sleep(4000),
+    ),
+    exits,
+  );
+  const rejected = /the app w never starts: every time, it exits with .*key is not provided/;
+  await assert.rejects(
+    supervise(({ client }) => client.put("", "no key"), chaos, 5),
+    rejected,
+  );
+});
+
+test("a supervised app may fail for a while, also until after the test body has returned", async () => {
+  const main: Main = (_, life) => life <= 6 && process.exit(1);
+  for (const ms of [200, 3300, 10_000]) await supervise(main, (sim) => sim.sleep(ms));
+  await supervise(main, (sim) => sim.chaos(5000), 5);
+});
+
+test("a supervised app may exit at every start after its work, as a standby, or because of a fault", async () => {
+  const wait = (sim: Simulation) => sim.sleep(15_000);
+  await supervise(() => process.exit(), wait);
+  await supervise(() => sleep(11_000).then(() => process.exit(1)), wait);
+  await supervise(
+    async ({ client }) => (await sleep(500).then(() => client.tryLock("leader"))) ?? process.exit(1),
+    (sim) =>
+      sim
+        .client()
+        .lock("leader")
+        .then(() => wait(sim)),
+  );
+  await supervise(
+    ({ client }) => client.get("k", { signal: AbortSignal.timeout(100) }),
+    (sim) => {
+      sim.inflict({ kind: "isolate", target: "w", ms: 100_000 });
+      return wait(sim);
+    },
+  );
+});
+
 test("an assertion fails the seed in a fake and in a listener, although its error is caught", async (t) => {
   t.mock.method(process, "emitWarning", () => undefined);
   const inFake = runFor2Seconds((sim) => {
