@@ -124,6 +124,36 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     stolen.assertFinished();
   });
 
+  procedure(["security", "Recover a lost root password"], async (section, site) => {
+    const hosts = await site.cluster();
+    const [a, b] = hosts;
+    await enableAuth(a, "root:lost");
+    await recoverRootPassword(a, section);
+    await startAll([a]);
+    await assert.rejects(b.machine.run("keelson auth disable --user root:lost"), /invalid user ID or password/);
+    await b.machine.run("keelson auth disable --user root:password");
+    await assertCluster(hosts);
+  });
+
+  procedure(["backup", "Make a staging copy"], async (section, site) => {
+    const [a] = await site.cluster();
+    const d = await site.host("d");
+    await a.machine.run("keelson del data/2");
+    await enableAuth(a, "root --no-password"); // as in the production setup
+    await a.stop();
+    await a.machine.run("keelson snapshot save backup.db --data-dir /var/lib/keelson");
+    a.copyTo([d], "backup.db");
+    await d.paste(section.next());
+    const serve = section.next().text;
+    await startAll([d], serve);
+    await assert.rejects(d.machine.run("keelson get data/1"), /user name is empty/);
+    await recoverRootPassword(d, new Section("security", "Recover a lost root password"), (text) =>
+      text.replace(/--config-file \S+/, "--data-dir staging").replace("user passwd root", "auth disable"),
+    );
+    await startAll([d], serve);
+    assert.equal(await d.machine.run("keelson get data/2 --rev 3"), "data/2\ntwo\n");
+  });
+
   // production.e2e.test.ts follows this section, after it has revoked a certificate.
   alsoTested(["membership", "Rebuild a lost machine"]);
 
@@ -459,6 +489,19 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
 /** Types root's password when the block's first command asks for it. */
 function withPassword(block: Block): Block {
   return { ...block, text: `echo password | ${block.text}` };
+}
+
+async function enableAuth({ machine }: Host, root: string): Promise<void> {
+  await machine.run(`keelson user add ${root} && keelson user grant-role root root && keelson auth enable`);
+}
+
+/** Sets root's password to "password", and leaves the member stopped. `adapt` edits the commands. */
+async function recoverRootPassword(host: Host, section: Section, adapt = (text: string) => text): Promise<void> {
+  await host.paste(section.next());
+  await host.stop();
+  await startAll([host], adapt(section.next().text));
+  await host.paste(withPassword({ language: "sh", text: adapt(section.next().text) }));
+  await host.stop();
 }
 
 async function restartAtNewAddress(host: Host, changeSettings: Block): Promise<void> {
