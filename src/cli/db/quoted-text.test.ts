@@ -10,6 +10,8 @@ test("quote escapes what Go's %q escapes, and nothing else", () => {
     [Buffer.from("ü€😀"), '"ü€😀"'],
     [Buffer.from("\u2028\u00a0\ufeff\u{e0001}"), '"\\u2028\\u00a0\\ufeff\\U000e0001"'],
     [Uint8Array.of(0xff, 0x61, 0xc3, 0x28, 0xe2, 0x82), '"\\xffa\\xc3(\\xe2\\x82"'],
+    // An overlong form, a surrogate, and a code point above U+10FFFF.
+    [Buffer.from("e08080eda080f4908080", "hex"), '"\\xe0\\x80\\x80\\xed\\xa0\\x80\\xf4\\x90\\x80\\x80"'],
     [new Uint8Array(0), '""'],
   ];
   for (const [bytes, text] of cases) assert.equal(quote(bytes), text);

@@ -1,4 +1,5 @@
 // Bytes as text, in etcdctl's three ways: raw, quoted (for its fields and its transactions), and hexadecimal.
+import { isUtf8 } from "node:buffer";
 
 const ESCAPES: Readonly<Record<string, string>> = {
   "\u0007": "\\a",
@@ -24,17 +25,13 @@ const UNESCAPES: Readonly<Record<string, number>> = {
   "\\": 0x5c,
 };
 const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u;
-const DECODER = new TextDecoder("utf-8", { fatal: true });
+/** In Latin-1 text: bytes that have the shape of a UTF-8 sequence, or else one byte that is not plain ASCII. */
+const SPECIAL_BYTES = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ !#-[\]-~]/g;
+const HEX_ESCAPES = Array.from({ length: 256 }, (_, byte) => `\\x${byte.toString(16).padStart(2, "0")}`);
 
 /** Quotes bytes as Go quotes a string, escaping unprintable characters. */
 export function quote(bytes: Uint8Array): string {
-  let text = "";
-  for (let offset = 0; offset < bytes.length; ) {
-    const { character, length } = characterAt(bytes, offset);
-    text += character === undefined ? hexEscape(bytes[offset] ?? 0) : quoteCharacter(character);
-    offset += length;
-  }
-  return `"${text}"`;
+  return `"${Buffer.from(bytes).toString("latin1").replace(SPECIAL_BYTES, quoteSpecial)}"`;
 }
 
 /** Each byte as \xNN. */
@@ -57,35 +54,19 @@ export function unquotePrefix(text: string): { readonly bytes: Uint8Array; reado
   return bytes === undefined ? undefined : { bytes, rest: text.slice(end + 1) };
 }
 
-function quoteCharacter(character: string): string {
-  const short = ESCAPES[character];
-  if (short !== undefined) return short;
+/** Quotes a match of SPECIAL_BYTES. */
+function quoteSpecial(latin1: string): string {
+  if (latin1.length === 1) return ESCAPES[latin1] ?? hexEscape(latin1.charCodeAt(0));
+  const bytes = Buffer.from(latin1, "latin1");
+  if (!isUtf8(bytes)) return hexText(bytes);
+  const character = bytes.toString();
   if (PRINTABLE.test(character)) return character;
   const code = character.codePointAt(0) ?? 0;
-  if (code < 0x80) return hexEscape(code);
   return code < 0x10000 ? `\\u${code.toString(16).padStart(4, "0")}` : `\\U${code.toString(16).padStart(8, "0")}`;
 }
 
 function hexEscape(byte: number): string {
-  return `\\x${byte.toString(16).padStart(2, "0")}`;
-}
-
-/** The UTF-8 character at an offset, and its length in bytes. An invalid byte gives no character and length 1. */
-function characterAt(
-  bytes: Uint8Array,
-  offset: number,
-): { readonly character: string | undefined; readonly length: number } {
-  const first = bytes[offset] ?? 0;
-  const length = sequenceLength(first);
-  try {
-    const character = DECODER.decode(bytes.subarray(offset, offset + length));
-    if ([...character].length === 1) return { character, length };
-  } catch {
-    // not UTF-8
-  }
-  return first === 0xef && bytes[offset + 1] === 0xbb && bytes[offset + 2] === 0xbf
-    ? { character: "\ufeff", length: 3 } // the decoder drops a byte order mark
-    : { character: undefined, length: 1 };
+  return HEX_ESCAPES[byte] ?? "";
 }
 
 function decodeEscapes(text: string): Uint8Array | undefined {
@@ -114,12 +95,4 @@ function decodeEscapes(text: string): Uint8Array | undefined {
     rest = rest.slice(whole.length);
   }
   return Buffer.concat(parts);
-}
-
-/** The length of the UTF-8 sequence that begins with this byte. */
-function sequenceLength(first: number): number {
-  if (first < 0x80) return 1;
-  if (first < 0xe0) return 2;
-  if (first < 0xf0) return 3;
-  return 4;
 }

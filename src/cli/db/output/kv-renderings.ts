@@ -20,7 +20,8 @@ import {
 } from "../../../protocol/etcd/proto/index.ts";
 import { hexText } from "../quoted-text.ts";
 import { jsonOf } from "./go-json.ts";
-import { type Field, formatCell, headerFields, type Rendering, type Rows } from "./rendering.ts";
+import { type Field, formatCell, headerFields, type Rendering } from "./rendering.ts";
+import type { Rows } from "./table.ts";
 
 // Responses come from the client's own decoder, where a count is a number, or from protobuf, where it is a bigint.
 type PutAnswer = PutResult | PutResponse;

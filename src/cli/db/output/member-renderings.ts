@@ -20,7 +20,8 @@ import {
   type ResponseHeader,
 } from "../../../protocol/etcd/proto/index.ts";
 import { type GoJson, jsonOf } from "./go-json.ts";
-import { type Field, headerFields, type Rendering, type Rows } from "./rendering.ts";
+import { type Field, headerFields, type Rendering } from "./rendering.ts";
+import type { Rows } from "./table.ts";
 
 export function membersRendering(response: MemberListResponse): Rendering {
   return {

@@ -1,10 +1,10 @@
 // A response in the four formats of --write-out.
-import Table from "cli-table3";
 import { printable, printableLines } from "../../../base/index.ts";
 import type { Header } from "../../../client/index.ts";
 import type { ResponseHeader } from "../../../protocol/etcd/proto/index.ts";
 import { quote } from "../quoted-text.ts";
 import { type GoJson, writeJson } from "./go-json.ts";
+import { formatTable, type Rows } from "./table.ts";
 
 export const FORMATS = ["simple", "json", "fields", "table"] as const;
 export type Format = (typeof FORMATS)[number];
@@ -14,14 +14,6 @@ export type Field = readonly [
   name: string,
   value: Uint8Array | string | number | bigint | boolean | { readonly bare: string },
 ];
-
-/** A table's headings and rows. */
-export interface Rows {
-  readonly head: readonly string[];
-  readonly rows: readonly (readonly string[])[];
-  /** Columns of numbers, which are aligned to the right. */
-  readonly numbers?: readonly number[];
-}
 
 /** One response in each format. Text ends with a newline, or is empty. */
 export interface Rendering {
@@ -70,19 +62,9 @@ export function headerFields(header: Header | ResponseHeader | undefined): reado
 
 /** Renders bytes for a table cell. Control characters are escaped, because they would break the table. */
 export function formatCell(bytes: Uint8Array, hex: boolean): string {
-  const quoted = quote(bytes);
   if (hex) return Buffer.from(bytes).toString("hex");
+  const quoted = quote(bytes);
   return quoted.includes("\\") ? quoted : quoted.slice(1, -1);
-}
-
-function formatTable({ head, rows, numbers = [] }: Rows): string {
-  const table = new Table({
-    head: [...head],
-    colAligns: head.map((_, column) => (numbers.includes(column) ? "right" : "left")),
-    style: { head: [], border: [], compact: true },
-  });
-  table.push(...rows.map((row) => row.map(printableLines)));
-  return table.toString();
 }
 
 function tableRows(rendering: Rendering): Rows {
