@@ -4,9 +4,11 @@
 // could look current. A token therefore also names the cluster that issued it. Tokens of other issuers lack that claim.
 
 import { createHmac, createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
+import type { JWTPayload } from "jose";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { AuthReader, Principal, User } from "../../auth/index.ts";
 import type { ApiHost } from "../host.ts";
+import { JwtCache } from "./jwt-cache.ts";
 
 export const JWT_ALGORITHMS = [
   "RS256",
@@ -23,6 +25,11 @@ export const JWT_ALGORITHMS = [
   "HS512",
   "EdDSA",
 ] as const;
+
+/** A signature is valid only for one key and algorithm, so each set of options has its own cache. */
+const caches = new WeakMap<JwtOptions, JwtCache>();
+/** Caches `clusterClaim`, which every call needs. */
+const clusterClaims = new WeakMap<Uint8Array, string>();
 
 export interface JwtOptions {
   readonly algorithm: string;
@@ -116,22 +123,42 @@ export async function issueJwt(
 export async function verifyJwt(
   token: string,
   auth: Pick<AuthReader, "user" | "tokenKey">,
-  { algorithm, verifyingKey }: JwtOptions,
-  { clock, poolShare }: ApiHost,
+  options: JwtOptions,
+  host: ApiHost,
 ): Promise<Principal | undefined> {
+  const claims = cacheOf(options).claimsOf(token, host.clock.wallMs()) ?? (await verifySignature(token, options, host));
+  if (claims === undefined) return undefined;
+  // These checks are never cached, because users and the token key change.
+  const { username, revision, cluster } = claims;
+  if (cluster !== undefined && cluster !== clusterClaim(auth.tokenKey)) return undefined;
+  const user = typeof username === "string" ? auth.user(username) : undefined;
+  const isCurrent = user !== undefined && typeof revision === "number" && revision >= user.since;
+  return isCurrent ? { name: user.name, since: user.since } : undefined;
+}
+
+/** Returns and caches the token's claims, if its signature is right and it is valid at this time. */
+async function verifySignature(
+  token: string,
+  options: JwtOptions,
+  { clock, poolShare }: ApiHost,
+): Promise<JWTPayload | undefined> {
+  const { algorithm, verifyingKey } = options;
   const { errors, jwtVerify } = await import("jose");
   try {
     const rules = () => ({ algorithms: [algorithm], requiredClaims: ["exp"], currentDate: new Date(clock.wallMs()) });
     const { payload } = await poolShare.run(() => jwtVerify(token, verifyingKey, rules()));
-    const { username, revision, cluster } = payload;
-    if (cluster !== undefined && cluster !== clusterClaim(auth.tokenKey)) return undefined;
-    const user = typeof username === "string" ? auth.user(username) : undefined;
-    const isCurrent = user !== undefined && typeof revision === "number" && revision >= user.since;
-    return isCurrent ? { name: user.name, since: user.since } : undefined;
+    cacheOf(options).add(token, payload);
+    return payload;
   } catch (error) {
     if (error instanceof errors.JOSEError) return undefined;
     throw error;
   }
+}
+
+function cacheOf(options: JwtOptions): JwtCache {
+  const cache = caches.get(options) ?? new JwtCache();
+  caches.set(options, cache);
+  return cache;
 }
 
 /**
@@ -139,5 +166,8 @@ export async function verifyJwt(
  * enabled or, after a restore, at the first sign-in.
  */
 function clusterClaim(tokenKey: Uint8Array): string {
-  return createHmac("sha256", tokenKey).update("cluster").digest("base64url").slice(0, 16);
+  const claim =
+    clusterClaims.get(tokenKey) ?? createHmac("sha256", tokenKey).update("cluster").digest("base64url").slice(0, 16);
+  clusterClaims.set(tokenKey, claim);
+  return claim;
 }
