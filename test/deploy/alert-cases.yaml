@@ -294,6 +294,56 @@ tests:
       - { alertname: KeelsonMemberBehind, eval_time: 26m, exp_alerts: [] }
       - { alertname: KeelsonMemberBehind, eval_time: 40m, exp_alerts: [] }
 
+  - name: KeelsonMemberBehind tolerates missed scrapes, of the lagging member and of the others
+    interval: 1m
+    input_series:
+      - series: 'etcd_debugging_mvcc_current_revision{job="keelson", instance="a"}'
+        values: 1000+100x8 stale 2000+100x8 stale 3000+100x8 stale
+      - series: 'etcd_debugging_mvcc_current_revision{job="keelson", instance="c"}'
+        values: 5x8 stale 5x8 stale 5x8 stale
+    alert_rule_test:
+      - alertname: KeelsonMemberBehind
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { job: keelson, instance: c, severity: warning }
+            exp_annotations:
+              summary: "c has been more than 5 minutes behind another member for 15 minutes."
+
+  - name: clusters that differ only in the cluster label are not merged
+    interval: 1m
+    input_series:
+      - series: 'etcd_debugging_mvcc_current_revision{cluster="x", job="keelson", instance="a"}'
+        values: 1000+100x30
+      - series: 'etcd_debugging_mvcc_current_revision{cluster="y", job="keelson", instance="b"}'
+        values: 5x30
+      - series: 'keelson_cluster_info{cluster="x", job="keelson", instance="a", cluster_id="1"}'
+        values: 1x30
+      - series: 'keelson_cluster_info{cluster="y", job="keelson", instance="b", cluster_id="2"}'
+        values: 1x30
+      - series: 'up{cluster="x", job="keelson", instance="a"}'
+        values: 1x30
+      - series: 'up{cluster="y", job="keelson", instance="b"}'
+        values: 0x30
+      - series: 'kube_cronjob_status_last_successful_time{cluster="x", namespace="n", cronjob="keelson-backup"}'
+        values: 0+60x900
+      - series: 'kube_cronjob_status_last_successful_time{cluster="y", namespace="n", cronjob="keelson-backup"}'
+        values: 60x900
+    alert_rule_test:
+      - { alertname: KeelsonMemberBehind, eval_time: 30m, exp_alerts: [] }
+      - { alertname: KeelsonSeveralClusters, eval_time: 30m, exp_alerts: [] }
+      - alertname: KeelsonMajorityDown
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { cluster: "y", job: keelson, severity: critical }
+            exp_annotations:
+              summary: "At least half of the members of keelson are not responding to Prometheus."
+      - alertname: KeelsonBackupsStopped
+        eval_time: 14h
+        exp_alerts:
+          - exp_labels: { cluster: "y", namespace: n, cronjob: keelson-backup, severity: warning }
+            exp_annotations:
+              summary: "The CronJob keelson-backup has not succeeded for more than 12 hours."
+
   - name: a catch-up overrun fires for half an hour
     interval: 1m
     input_series:

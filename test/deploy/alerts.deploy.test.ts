@@ -21,7 +21,7 @@ const RULES = path.join(ROOT, "deploy", "prometheus", "alerts.yaml");
 const CASES = path.join(import.meta.dirname, "alert-cases.yaml");
 
 /** Prometheus adds these to every series, and `up` to every target. */
-const TARGET_LABELS = ["job", "namespace", "instance"];
+const TARGET_LABELS = ["cluster", "job", "namespace", "instance"];
 
 /** Metrics whose series appear only some time after startup. */
 const LATE_METRICS = [
