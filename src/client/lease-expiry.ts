@@ -39,7 +39,7 @@ export class LeaseExpiry {
 
   /** Reports the lease as lost now. */
   end(reason: unknown): void {
-    clearTimeout(this.#timer);
+    this.release(); // a listener that reads the signal must not end the lease again
     this.#controller.abort(reason);
   }
 
