@@ -21,7 +21,7 @@ const LIBRARIES: Readonly<Record<string, (endpoints: string[], certificates?: Ca
   {
     async keelson(endpoints, tls) {
       const { Client } = await import("../../src/index.ts");
-      const client = new Client({ endpoints, ...(tls && { tls }) });
+      const client = new Client({ endpoints, ...(tls?.ca && { tls }) });
       return { put: (key) => client.put(key, VALUE), get: (key) => client.getKey(key), close: () => client.close() };
     },
     async etcd3(hosts, certificates) {

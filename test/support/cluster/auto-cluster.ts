@@ -59,7 +59,7 @@ export async function wipe(member: MemberProcess): Promise<void> {
 
 export function clientOf(member: MemberProcess, options: Partial<ClientOptions> = {}): Client {
   const tls = certificatesFor(member.clientUrl);
-  return new Client({ endpoints: [member.clientUrl], ...(tls && { tls }), ...options });
+  return new Client({ endpoints: [member.clientUrl], ...(tls.ca && { tls }), ...options });
 }
 
 /** Returns the member IDs by name. Waits for all names, because a member is healthy before it publishes its name. */
