@@ -7,12 +7,12 @@ const RECORD_BYTES = 400;
 const RESPONSE_BYTES = { min: 16 * 1024 * 1024, max: 128 * 1024 * 1024 };
 
 /**
- * Returns the limit for a member whose store may use `memoryBytesMax`, or any amount if that is 0. A response is in
- * memory twice, as records and in encoded form.
+ * Returns the limit for a member whose store may use `memoryBytesMax`, or any amount if that is 0. Only very small
+ * members get a lower limit, because a deletion whose response is cut loses the previous values.
  */
 export function responseBytesMaxFor(memoryBytesMax = 0): number {
   const { min, max } = RESPONSE_BYTES;
-  return memoryBytesMax === 0 ? max : Math.max(min, Math.min(max, memoryBytesMax / 2));
+  return memoryBytesMax === 0 ? max : Math.max(min, Math.min(max, memoryBytesMax));
 }
 
 /**

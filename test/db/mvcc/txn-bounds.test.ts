@@ -88,13 +88,13 @@ test("an oversized Txn response is truncated, but the transaction is still execu
   assert.deepEqual(step.value, { refused: "answer-too-large" });
 });
 
-test("a member with little memory limits responses to half of its store's memory", () => {
+test("a member with little memory limits responses to its store's memory", () => {
   const store = storeOf(1, Buffer.alloc(1_000_000));
   const request = { compare: [], success: Array.from({ length: 40 }, () => range), failure: [] };
   const isCut = (memoryBytesMax: number) => [
     isRefused(runAllSteps(store.readTxn(request, memoryBytesMax))),
     "isCut" in store.apply({ type: "txn", request }, { memoryBytesMax }).result,
   ];
-  assert.deepEqual(isCut(64 * 2 ** 20), [true, true]);
-  assert.deepEqual(isCut(96 * 2 ** 20), [false, false]);
+  assert.deepEqual(isCut(32 * 2 ** 20), [true, true]);
+  assert.deepEqual(isCut(48 * 2 ** 20), [false, false]);
 });

@@ -122,3 +122,24 @@ test(`watchers receive the same events and prevKv values for any announcedEvents
   });
   fc.assert(property, { seed, numRuns: 60 });
 });
+
+for (const announcedEventsMax of [1, 100]) {
+  const way = announcedEventsMax === 1 ? "from the history" : "immediately";
+  test(`only a watcher whose previous values are too large is cancelled, if a revision is delivered ${way}`, () => {
+    const watchable = new WatchableStore(new Store(new MemoryEngine()), { announcedEventsMax, previousBytesMax: 10 });
+    for (let at = 0; at < 11; at++) watchable.apply(put(`logs/${at}`));
+    const requests = [{ ...LOGS, prevKv: true }, { ...LOGS, key: Buffer.from("logs/1"), prevKv: true }, LOGS];
+    const streams = requests.map((request) => {
+      const stream = watchable.openStream();
+      stream.watch(request);
+      return stream;
+    });
+    watchable.apply(DELETION);
+    const { revision } = watchable.store;
+    while (!watchable.syncWatchers(3));
+    const [[cancelled] = [], ...others] = streams.map((stream) => stream.take());
+    assert.partialDeepStrictEqual(cancelled, { type: "compacted", compactRevision: revision + 1 });
+    const counts = others.map(([response]) => response?.type === "events" && response.events.length);
+    assert.deepEqual([counts, watchable.metrics().watchers, watchable.delaysCompaction], [[10, 11], 2, false]);
+  });
+}

@@ -7,6 +7,8 @@
 import type { EncodedEvents, EventsEncoder, EventsResponse, WatcherEvent } from "./watch.ts";
 
 export class GatheredEvents {
+  /** The size of the previous values in the events. */
+  previousBytes = 0;
   private readonly encode: EventsEncoder | undefined;
   private readonly events: WatcherEvent[] = [];
   /** The encoded events that follow `events`. */
@@ -19,6 +21,7 @@ export class GatheredEvents {
 
   /** Appends events. `isLong` means that at least `longRevisionEvents` events of the revision were read earlier. */
   add(events: readonly WatcherEvent[], { isLong }: { readonly isLong: boolean }): void {
+    for (const { prevKv } of events) this.previousBytes += prevKv?.value.length ?? 0;
     if (this.encode === undefined || !isLong) {
       for (const event of events) this.events.push(event);
     } else {

@@ -164,9 +164,9 @@ export class WatchStream {
   }
 
   /** Cancels a watcher with a "compacted" response. WatchableStore calls this if its next revision was compacted. */
-  end(watchId: number, compactRevision: number): void {
+  end(watchId: number, compactRevision: number, reason?: string): void {
     this._watchers.delete(watchId);
-    this.push({ type: "compacted", watchId, compactRevision });
+    this.push({ type: "compacted", watchId, compactRevision, ...(reason !== undefined && { reason }) });
   }
 
   private allocateId(): number {

@@ -54,7 +54,13 @@ export type WatchResponse =
       /** Whether more events of the same revision follow in another response. */
       readonly fragment: boolean;
     }
-  | { readonly type: "compacted"; readonly watchId: number; readonly compactRevision: number }
+  | {
+      readonly type: "compacted";
+      readonly watchId: number;
+      readonly compactRevision: number;
+      /** Set if the revision before `compactRevision` still exists, but cannot be delivered. */
+      readonly reason?: string;
+    }
   | { readonly type: "progress"; readonly watchId: number; readonly revision: number };
 
 /** Events of one revision, or of several consecutive ones. */

@@ -61,6 +61,20 @@ interface WatchLimits {
    * history. A value above the store's `keptEventsMax`, which is the default, has no effect.
    */
   readonly announcedEventsMax?: number;
+  /** A watcher is cancelled if the previous values of one revision exceed this size. Default: no limit. */
+  readonly previousBytesMax?: number;
+}
+
+const PREVIOUS_BYTES_MIN = 64 * 1024 * 1024;
+const TOO_LARGE =
+  "the previous values of one revision do not fit into the member's memory; watch without prevKv, or delete fewer keys at once";
+
+/**
+ * Returns `previousBytesMax` for a store that may use `memoryBytesMax`, or any amount if that is 0. One deletion can have
+ * all values of the store as its previous values, and they are in memory twice while they are encoded.
+ */
+export function previousBytesMaxFor(memoryBytesMax: number): number {
+  return memoryBytesMax === 0 ? Number.POSITIVE_INFINITY : Math.max(PREVIOUS_BYTES_MIN, memoryBytesMax / 2);
 }
 
 /** Applies commands and notifies watchers. */
@@ -71,6 +85,7 @@ export class WatchableStore {
   private readonly streams = new Set<WatchStream>();
   private readonly streamBytesMax: number;
   private readonly announcedEventsMax: number;
+  private readonly previousBytesMax: number;
   /** The cache of `asRequested`: maps an array of events to the same events with `prevKv`. */
   private readonly withPrev = new WeakMap<readonly KeyEvent[], readonly WatcherEvent[]>();
   /** The pass that stopped in the middle of a revision, if any. The next `syncWatchers` resumes it. */
@@ -83,12 +98,17 @@ export class WatchableStore {
 
   constructor(
     store: Store,
-    { streamBytesMax = 4_194_304, announcedEventsMax = store.thresholds.keptEventsMax }: WatchLimits = {},
+    {
+      streamBytesMax = 4_194_304,
+      announcedEventsMax = store.thresholds.keptEventsMax,
+      previousBytesMax = Number.POSITIVE_INFINITY,
+    }: WatchLimits = {},
   ) {
     this._store = store;
     this.hold = new HistoryHold(store);
     this.streamBytesMax = streamBytesMax;
     this.announcedEventsMax = announcedEventsMax;
+    this.previousBytesMax = previousBytesMax;
   }
 
   get store(): Store {
@@ -230,14 +250,16 @@ export class WatchableStore {
 
   private notify(events: readonly KeyEvent[]): void {
     const { revision } = this._store;
+    const oversized: Watcher[] = [];
     this.synced.forMatching(events, (watcher, wanted) => {
       if (revision < watcher.next) return; // the watcher starts at a future revision
-      const isDelivered = this.deliver(watcher, wanted);
+      const isDelivered = this.deliver(watcher, wanted, oversized);
       if (isDelivered) return;
       watcher.next = revision;
       this.synced.delete(watcher);
       this.unsynced.add(watcher);
     });
+    for (const watcher of oversized) this.endTooLarge(watcher, revision);
   }
 
   /** Whether the watcher needs a compacted revision whose records are not being kept for it. */
@@ -248,6 +270,12 @@ export class WatchableStore {
   private endCompacted(watcher: Watcher): void {
     this.remove(watcher);
     watcher.stream.end(watcher.id, this._store.compactRevision);
+  }
+
+  /** Reports the revision as compacted, because every client recovers from that by reading the keys again. */
+  private endTooLarge(watcher: Watcher, revision: number): void {
+    this.remove(watcher);
+    watcher.stream.end(watcher.id, revision + 1, TOO_LARGE);
   }
 
   private firstWritable(): Watcher | undefined {
@@ -325,7 +353,12 @@ export class WatchableStore {
       if (!served.has(watcher) || watcher.next > revision) return;
       const watcherEvents = gathered.get(watcher) ?? new GatheredEvents(watcher.stream.encode);
       gathered.set(watcher, watcherEvents);
-      watcherEvents.add(this.asRequested(watcher, wanted), length);
+      const requested = this.asRequested(watcher, wanted);
+      if (requested !== undefined) watcherEvents.add(requested, length);
+      if (requested !== undefined && watcherEvents.previousBytes <= this.previousBytesMax) return;
+      served.delete(watcher);
+      gathered.delete(watcher);
+      this.endTooLarge(watcher, revision);
     });
   }
 
@@ -348,28 +381,40 @@ export class WatchableStore {
     gathered.clear();
   }
 
-  /** Queues a synced watcher's events of the newest revision. Returns false if the watcher's stream is full. */
-  private deliver(watcher: Watcher, wanted: readonly KeyEvent[]): boolean {
+  /**
+   * Queues a synced watcher's events of the newest revision. Returns false if the watcher's stream is full. If the events
+   * are too large, the watcher is added to `oversized` instead.
+   */
+  private deliver(watcher: Watcher, wanted: readonly KeyEvent[], oversized: Watcher[]): boolean {
     const { id: watchId, stream } = watcher;
     if (!stream.writable) return false;
     const { revision } = this._store;
     const events = this.asRequested(watcher, wanted);
+    if (events === undefined) {
+      oversized.push(watcher);
+      return true;
+    }
     stream.push({ type: "events", watchId, revision, storeRevision: revision, events, fragment: false });
     return true;
   }
 
   /**
    * Adds `prevKv` to the events if the watcher has requested it. The result is cached per input array, so that watchers
-   * of the same events share one array, which is then encoded only once.
+   * of the same events share one array, which is then encoded only once. Returns undefined if the
+   * previous values exceed their limit.
    */
-  private asRequested({ request }: Watcher, events: readonly KeyEvent[]): readonly WatcherEvent[] {
+  private asRequested({ request }: Watcher, events: readonly KeyEvent[]): readonly WatcherEvent[] | undefined {
     if (request.prevKv !== true) return events;
     const known = this.withPrev.get(events);
     if (known !== undefined) return known;
-    const completed = events.map((event) => {
+    const completed: WatcherEvent[] = [];
+    let bytes = 0;
+    for (const event of events) {
       const prevKv = this._store.previousOf(event);
-      return prevKv === undefined ? event : { ...event, prevKv };
-    });
+      bytes += prevKv?.value.length ?? 0;
+      if (bytes > this.previousBytesMax) return undefined;
+      completed.push(prevKv === undefined ? event : { ...event, prevKv });
+    }
     this.withPrev.set(events, completed);
     return completed;
   }

@@ -232,7 +232,8 @@ export class WatchSession {
     // As in etcd, the id stays in use until the client cancels the watcher.
     this.byStoreId.delete(response.watchId);
     const compactRevision = BigInt(response.compactRevision);
-    responses.send({ header: headerOf(this.member, 0), watchId: watcher.id.value, canceled: true, compactRevision });
+    const cancellation = { canceled: true, compactRevision, cancelReason: response.reason ?? "" };
+    responses.send({ header: headerOf(this.member, 0), watchId: watcher.id.value, ...cancellation });
   }
 
   /**
