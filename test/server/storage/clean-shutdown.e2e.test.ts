@@ -39,14 +39,33 @@ test("a follower that is stopped under load leaves a log that needs no rewrite",
   assert.equal(needsRewrite(dataLayout({ dataDir: follower.dataDir, walDir: undefined })), false);
 });
 
-test("if the last append of a shutdown fails, the mark does not cover it", {
+test("if the last append of a shutdown fails, the exit status is 1 and the mark does not cover it", {
   skip: skipWithout("strace"),
 }, async () => {
   await using member = await idleMember();
   const markBefore = readFileSync(markFile(member.layout));
-  assert.equal((await stopWithFailedWrites(member, lastSegment(member.layout), "EIO")).attempts, 1);
+  member.process.reportsExit = false;
+  assert.deepEqual(await stopWithFailedWrites(member, lastSegment(member.layout), "EIO"), { status: 1, attempts: 1 });
   assert.match(member.process.log, /fatal error/);
   assert.deepEqual(readFileSync(markFile(member.layout)), markBefore);
+  await member.restart();
+  await member.assertNothingLost();
+});
+
+test("if the store's last commit of a shutdown fails, the exit status is 1", {
+  skip: skipWithout("strace"),
+}, async () => {
+  await using member = await CheckedMember.start();
+  member.process.reportsExit = false;
+  await member.client.maintenance.defragment(); // waits until the store is on disk
+  const files = [realpathSync(`${member.databaseFile}-wal`)];
+  const traceFile = path.join(temporaryDirectory(), "calls");
+  {
+    await using _failure = await failDisk(member.process, { calls: "pwrite64", files, traceFile, code: "EIO" });
+    await member.put(100);
+    assert.equal(await member.process.stop(), 1);
+  }
+  assert.match(member.process.log, /cannot write .*\.sqlite/);
   await member.restart();
   await member.assertNothingLost();
 });
