@@ -120,6 +120,7 @@ for (const [file, type, code, expected] of [
   ["snapshot", "sync", "ENOSPC", "fatal"],
   ["spare segment", "create", "ENOSPC", "skipped"],
   ["spare segment", "sync", "ENOSPC", "fatal"],
+  ["spare segment", "rename", "ENOSPC", "skipped"],
 ] as const) {
   test(`DiskShell treats a ${file} ${type} that fails with ${code} as ${expected}`, async (t) => {
     const directory = temporaryDirectory();

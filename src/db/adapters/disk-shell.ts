@@ -116,8 +116,8 @@ export class DiskShell {
       try {
         await this.disk.run(operation);
       } catch (error) {
-        const fillsFile = operation.type === "create" || operation.type === "write";
-        if (!fillsFile || !isOutOfSpace(error)) throw error;
+        const needsSpace = operation.type === "create" || operation.type === "write" || operation.type === "rename";
+        if (!needsSpace || !isOutOfSpace(error)) throw error;
         await this.removeIfPresent(temporaryFile);
         return false;
       }

@@ -3,10 +3,11 @@
 // the sequence number of the last record that is known to be synced.
 import type { Steps } from "../../base/index.ts";
 import type { Entry, HardState, Snapshot } from "../../raft/index.ts";
+import { isZero } from "./bytes.ts";
 import type { DiskOperation, DiskReader } from "./disk.ts";
-import { CorruptionError } from "./errors.ts";
+import { CorruptionError, StorageError } from "./errors.ts";
 import type { Identity } from "./file-header.ts";
-import { isTemporaryLogFile } from "./file-names.ts";
+import { isTemporaryLogFile, SPARE_FILE } from "./file-names.ts";
 import type { SnapshotPlace } from "./items.ts";
 import type { LogPosition } from "./log-position.ts";
 import { type NeededSegments, readingNeededSegments } from "./needed-segments.ts";
@@ -36,6 +37,8 @@ export interface WalState {
   readonly position: LogPosition;
   readonly segments: readonly SegmentSpan[];
   readonly end: SegmentEnd;
+  /** Whether the spare file of an earlier process is ready to become the next segment. */
+  readonly hasSpare: boolean;
   /** Operations to perform before any other. */
   readonly repairs: readonly DiskOperation[];
   /** See OpenedWal. */
@@ -47,6 +50,7 @@ interface RecoveryOptions {
   readonly identity: Identity;
   readonly segmentBytes: number;
   readonly needsResize: (name: string, bytes: number) => boolean;
+  readonly mayKeepSpare: (name: string) => boolean;
 }
 
 /**
@@ -55,7 +59,7 @@ interface RecoveryOptions {
  */
 export function* recoveringLog(
   disk: DiskReader,
-  { identity, segmentBytes, needsResize }: RecoveryOptions,
+  { identity, segmentBytes, needsResize, mayKeepSpare }: RecoveryOptions,
 ): Steps<WalState | { readonly mark: SyncedMark | undefined }> {
   const names = disk.list();
   const numbers = names
@@ -91,6 +95,8 @@ export function* recoveringLog(
   const rewritten = isKept ? [] : rewriteSegment(segmentName(last), { bytes: lastBytes, end: end.at, segmentBytes });
   // The rewrite may reuse and rename a leftover temporary file, which cleanUp must then not try to remove.
   const reused = rewritten.filter((step) => step.type === "create").map((step) => step.name);
+  const hasSpare = names.includes(SPARE_FILE) && mayKeepSpare(SPARE_FILE) && isSpareUnused(disk, segmentBytes);
+  if (hasSpare) reused.push(SPARE_FILE);
   const remaining = names.filter((name) => !reused.includes(name) && !skipped.includes(name));
   const repairs = [
     // Sync the mark first, because a killed process may have left it only in the page cache.
@@ -101,7 +107,19 @@ export function* recoveringLog(
     ...(isClean ? [] : mark.raise(end.sequence - 1)),
     ...cleanUp(remaining, { firstSegment: run[0] ?? 0, snapshots: replay.position.snapshots }),
   ];
-  return { recovered, mark, position: replay.position, segments, end, repairs, skippedSegments: skipped.length };
+  const { position } = replay;
+  return { recovered, mark, position, segments, end, hasSpare, repairs, skippedSegments: skipped.length };
+}
+
+/** Whether the spare file is a segment of zeros. A crash during a rollover can leave parts of a record in it. */
+function isSpareUnused(disk: DiskReader, segmentBytes: number): boolean {
+  try {
+    const bytes = disk.read(SPARE_FILE);
+    return bytes?.length === segmentBytes && isZero(bytes);
+  } catch (error) {
+    if (error instanceof StorageError) return false; // the log does not need this file
+    throw error;
+  }
 }
 
 function readMark(

@@ -6,7 +6,10 @@ import type { DiskReader, Identity, StorageError, WalOptions, Work } from "../..
 import type { DataLayout } from "../identity/index.ts";
 
 /** The directory of a log. Failures are StorageErrors. */
-interface LogFiles extends DiskReader, Pick<MemberStorage, "openDisk">, Pick<WalOptions, "needsResize"> {
+interface LogFiles
+  extends DiskReader,
+    Pick<MemberStorage, "openDisk">,
+    Pick<WalOptions, "needsResize" | "mayKeepSpare"> {
   perform(work: Work): Promise<void>;
   close(): Promise<void>;
 }
