@@ -10,7 +10,7 @@ import { walFileBytes } from "./wal-file.ts";
 
 export const SQLITE_BUSY = "database is locked";
 export const SQLITE_NOTADB = "file is not a database";
-const SQLITE_FULL = "database or disk is full";
+export const SQLITE_FULL = "database or disk is full";
 const SQLITE_IOERR = "disk I/O error";
 const SQLITE_CANTOPEN = "unable to open database file";
 /** The messages for a corrupt page, header or schema. */

@@ -10,7 +10,11 @@
 //
 // A view is therefore pinned to its state as late as possible: just before the next transaction. If one snapshot
 // transfer ends and another starts immediately, the checkpoint still runs between them.
+//
+// Transactions also accumulate while the disk has no space for the database to grow. They are durable in the WAL, so
+// only a transaction that does not fit into the WAL's own allocation is a failure.
 import type { DatabaseSync } from "node:sqlite";
+import { freeSpace } from "../../../platform/files/index.ts";
 import type { Bounds, EngineView, Row, Table, Write } from "../../mvcc/index.ts";
 import { mapBytes } from "../store/address-space.ts";
 import type { EngineSizes, FileOptions, StoreFile, WriteProgress } from "../store/store-file.ts";
@@ -24,6 +28,8 @@ import { KEPT_WAL_BYTES, preallocateWal, walFileBytes } from "./wal-file.ts";
 const CONNECT_WRITER = "SELECT 1 FROM sqlite_schema; PRAGMA busy_timeout = 0;";
 /** A view mostly reads each page once. */
 const VIEW_CACHE_KIB = 256;
+/** How often to look for free space after a checkpoint has found the disk full. */
+const SPACE_POLL_MS = 1000;
 
 interface OpenView {
   readonly reader: SqliteReader;
@@ -47,8 +53,9 @@ export class SqliteFile implements StoreFile {
   private isWalEmpty = true;
   /** The growth of the WAL file up to the last transaction, if views have prevented its checkpoint. */
   private retainedWalBytes = 0;
-  /** The size of the database file, which grows only during a checkpoint. */
+  /** The size of the database file after the last complete checkpoint. */
   private fileBytes: number;
+  private spacePoll: NodeJS.Timeout | undefined;
   private isDeleted = false;
 
   /** Opens the file, or creates it. Throws CorruptionError or StorageError. */
@@ -126,6 +133,7 @@ export class SqliteFile implements StoreFile {
 
   async close(): Promise<void> {
     await this.enqueue(() => this.checkpoint()); // closing would also checkpoint, but would ignore errors
+    this.stopSpacePoll();
     this.idleReader?.close();
     this.reader.close();
     await this.writer.close(); // the last connection deletes the WAL, which can block
@@ -156,22 +164,43 @@ export class SqliteFile implements StoreFile {
   }
 
   /**
-   * Empties the WAL, unless a view is pinned. A reader that is active during the first pass uses the WAL, so SQLite
-   * copies the pages, but cannot empty the WAL. In the second pass, the renewed readers use only the database.
+   * Empties the WAL, unless a view is pinned or the disk is full. A reader that is active during the first pass uses the
+   * WAL, so SQLite copies the pages, but cannot empty the WAL. In the second pass, the renewed readers use only the
+   * database.
    */
   private async checkpoint(): Promise<void> {
+    this.stopSpacePoll();
     for (let pass = 0; pass < 2; pass++) {
       const hasPinnedView = [...this.views].some(({ isPinned }) => isPinned);
       this.retainedWalBytes = hasPinnedView ? Math.max(0, walFileBytes(this.path) - KEPT_WAL_BYTES) : 0;
       if (this.isWalEmpty || hasPinnedView) return;
       this.renewReaders();
-      if ((await this.writer.checkpoint()) === "blocked") continue;
+      const outcome = await this.writer.checkpoint();
+      if (outcome === "blocked") continue;
+      if (outcome === "full") return this.checkpointWhenSpaceIsFree();
       this.isWalEmpty = true;
       // No reader may still hold a lock on the WAL. SQLite would then append the next transaction to the old frames,
       // instead of writing a new header, and a crash would lose that transaction.
       this.renewReaders();
       this.fileBytes = this.reader.totalBytes();
     }
+  }
+
+  /** Without this, the WAL of an idle member would still be partly used when the disk fills up the next time. */
+  private checkpointWhenSpaceIsFree(): void {
+    const { checkpointBytes } = this.sizes();
+    const poll = setTimeout(async () => {
+      const space = await freeSpace(this.path).catch(() => undefined);
+      if (this.spacePoll !== poll) return;
+      if (space !== undefined && space.writableBytes > checkpointBytes) void this.enqueue(() => this.checkpoint());
+      else poll.refresh();
+    }, SPACE_POLL_MS).unref();
+    this.spacePoll = poll;
+  }
+
+  private stopSpacePoll(): void {
+    clearTimeout(this.spacePoll);
+    this.spacePoll = undefined;
   }
 
   /** Moves the main reader, and the views that are not pinned, to the newest state. */

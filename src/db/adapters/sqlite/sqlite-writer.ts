@@ -5,7 +5,7 @@ import { startThread } from "../../../platform/threads/index.ts";
 import { TABLES, type Write } from "../../mvcc/index.ts";
 import { WRITE_SETTINGS, writableUri } from "./connections.ts";
 import { loadSqlite } from "./load-sqlite.ts";
-import { writeError } from "./sqlite-errors.ts";
+import { SQLITE_FULL, writeError } from "./sqlite-errors.ts";
 import { KEPT_WAL_BYTES, WAL_HEADER_BYTES, WAL_SUFFIX } from "./wal-file.ts";
 import { packWrites, runWriter, type WriterRequest, type WriterResponse } from "./writer-program.ts";
 
@@ -48,14 +48,18 @@ export class SqliteWriter {
     await this.send({ type: "execute", sql });
   }
 
-  /** Copies the WAL into the database, syncs the database, and empties the WAL unless a reader is using it. */
-  async checkpoint(): Promise<"complete" | "blocked"> {
-    const { isBlocked } = await this.send({
+  /**
+   * Copies the WAL into the database, syncs the database, and empties the WAL. The WAL keeps its content if a reader is
+   * using it ("blocked"), or if the disk has no space for the database to grow ("full").
+   */
+  async checkpoint(): Promise<"complete" | "blocked" | "full"> {
+    const { obstacle } = await this.send({
       type: "checkpoint",
       headerBytes: WAL_HEADER_BYTES,
       keptBytes: KEPT_WAL_BYTES,
+      fullMessage: SQLITE_FULL,
     });
-    return isBlocked ? "blocked" : "complete";
+    return obstacle ?? "complete";
   }
 
   /** Closes the connection, if it was opened, and stops the thread. Never rejects, because no data depends on it. */

@@ -10,10 +10,12 @@ interface PackedWrites {
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
 
-/** The sizes of the WAL's header, and of the file of an empty WAL. */
-interface WalSizes {
+interface CheckpointSettings {
+  /** The sizes of the WAL's header, and of the file of an empty WAL. */
   readonly headerBytes: number;
   readonly keptBytes: number;
+  /** SQLite's message for a write that has found no space. */
+  readonly fullMessage: string;
 }
 
 export type WriterRequest =
@@ -27,14 +29,14 @@ export type WriterRequest =
   | ({ readonly type: "commit" } & PackedWrites)
   /** Runs SQL statements, and discards their results. */
   | { readonly type: "execute"; readonly sql: string }
-  | ({ readonly type: "checkpoint" } & WalSizes)
+  | ({ readonly type: "checkpoint" } & CheckpointSettings)
   | { readonly type: "close" };
 
 export interface WriterResponse {
   /** The error message, if the request has failed. */
   readonly error?: string;
-  /** Whether a reader has prevented a checkpoint from emptying the WAL. */
-  readonly isBlocked?: boolean;
+  /** What has prevented a checkpoint from emptying the WAL: a reader, or a full disk. */
+  readonly obstacle?: "blocked" | "full";
 }
 
 export function packWrites(commits: readonly (readonly Write[])[]): PackedWrites {
@@ -134,14 +136,21 @@ export function runWriter({ DatabaseSync }: typeof Sqlite): void {
   }
 
   /** Unlike SQLite's TRUNCATE mode, this empties the WAL without freeing all of its blocks. See wal-file.ts. */
-  function checkpoint({ headerBytes, keptBytes }: WalSizes): WriterResponse {
+  function checkpoint({ headerBytes, keptBytes, fullMessage }: CheckpointSettings): WriterResponse {
     if (walDescriptor === undefined) throw new Error("the file was opened without a WAL");
-    const result = database.prepare("PRAGMA wal_checkpoint(RESTART)").get();
-    if (result?.["busy"] !== 0) return { isBlocked: true };
+    try {
+      const result = database.prepare("PRAGMA wal_checkpoint(RESTART)").get();
+      if (result?.["busy"] !== 0) return { obstacle: "blocked" };
+    } catch (error) {
+      // SQLite records a checkpoint's progress only after the sync, so the next attempt writes every page again. A
+      // failed sync has another message, even for lack of space, and is never retried.
+      if (error instanceof Error && error.message === fullMessage) return { obstacle: "full" };
+      throw error;
+    }
     fs.writeSync(walDescriptor, new Uint8Array(headerBytes), 0, headerBytes, 0);
     // Sync before truncating, or a power failure could leave the old header with only the first of its transactions.
     fs.fdatasyncSync(walDescriptor);
     if (fs.fstatSync(walDescriptor).size > keptBytes) fs.ftruncateSync(walDescriptor, keptBytes);
-    return { isBlocked: false };
+    return {};
   }
 }
