@@ -3,9 +3,16 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { Prng } from "../../../src/base/index.ts";
-import type { Batch, DiskOperation } from "../../../src/db/wal/index.ts";
+import {
+  type Batch,
+  type DiskOperation,
+  type DiskReader,
+  StorageError,
+  Wal,
+  type WalOptions,
+} from "../../../src/db/wal/index.ts";
 import { CrashDisk } from "../../../src/lab/simulator/index.ts";
-import { openOn, perform } from "./workload.ts";
+import { OPTIONS, openOn, perform } from "./workload.ts";
 
 const VOTE = { currentTerm: 1, votedFor: "a", commitIndex: 0 };
 
@@ -72,4 +79,59 @@ test("the disk space for a WAL segment stays reserved while an append creates th
     return;
   }
   assert.fail("no append created a segment");
+});
+
+/** Returns a log whose last segment is half full, and the work that prepares its spare. */
+function withSpareDue() {
+  const disk = new CrashDisk();
+  const run = (operation: DiskOperation): void => disk.run(operation);
+  const { wal } = openOn(disk, run);
+  perform(wal.append([entryAt(1, 5000)]), run);
+  return { disk, run, wal, preparation: wal.background({ isMarkDue: false }) ?? assert.fail("no spare is due") };
+}
+
+test("a restart keeps an unused spare, and the next segment is made from it", () => {
+  const { disk, run, preparation } = withSpareDue();
+  perform(preparation, run);
+  const { wal } = openOn(disk, run);
+  assert.equal(wal.background({ isMarkDue: false }), undefined);
+  perform(wal.append([entryAt(2, 5000)]), (operation) => {
+    assert.notEqual(operation.type, "create");
+    run(operation);
+  });
+  assert.equal(wal.tail.name, "0000000000000002.wal");
+  assert.equal(openOn(disk, run).recovered.entries.length, 2);
+});
+
+test("a restart deletes a spare that was not synced, was written to, has another size or is unreadable", () => {
+  const reopen = (disk: DiskReader, options: Partial<WalOptions> = {}): void => {
+    const { wal, repairs } = Wal.open(disk, { ...OPTIONS, ...options });
+    assert.equal(wal.nextSegmentBytes, wal.segmentBytes);
+    const removed = [...repairs.operations].flatMap((step) => (step.type === "remove" ? step.name : []));
+    assert.deepEqual(
+      removed,
+      disk.list().filter((name) => name.endsWith(".new")),
+    );
+    assert.equal(removed.length, 1);
+  };
+  const unsynced = withSpareDue();
+  for (const operation of unsynced.preparation.operations) {
+    if (operation.type === "sync") break;
+    unsynced.run(operation);
+  }
+  reopen(unsynced.disk);
+
+  const { disk, run, preparation } = withSpareDue();
+  perform(preparation, run);
+  reopen(disk, { segmentBytes: 16_384 });
+  reopen(disk, { mayKeepSpare: () => false });
+  reopen({
+    list: () => disk.list(),
+    read(name) {
+      if (name === "spare.new") throw new StorageError("EIO");
+      return disk.read(name);
+    },
+  });
+  run({ type: "write", name: "spare.new", at: 8191, bytes: Uint8Array.of(1) });
+  reopen(disk);
 });
