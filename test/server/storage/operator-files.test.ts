@@ -24,9 +24,11 @@ const FOREIGN = [
   "wal/old.new/synced",
 ];
 const TEMPORARY = [
+  "store/store-1/1.sqlite.new",
   "store/store-1/3.sqlite.new",
   "store/store-1/3.sqlite.new-wal",
   "wal/spare.new",
+  "wal/0000000000000000.wal.new",
   "wal/0000000000000009.wal.new",
 ];
 

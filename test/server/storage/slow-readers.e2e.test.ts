@@ -1,4 +1,5 @@
-// Slow readers on a small volume are aborted before they fill it, and are otherwise left alone.
+// Slow readers on a small volume are aborted before they fill it, and are otherwise left alone. The volumes have no
+// space for a copy of a SQLite store; view-copies.e2e.test.ts has the other cases.
 import { test } from "node:test";
 import { withoutNamespaces as skip } from "../../support/namespaces.ts";
 import { onVolume } from "./on-volume.ts";
@@ -13,6 +14,13 @@ for (const format of ["SQLITE", "LMDB"]) {
         await engine.flushed();
       }
     };
+    // The store gets too large for a copy, and its volume has 100 MiB left.
+    const enlarge = async () => {
+      for (let index = 0; index < 60; index++) {
+        engine.commit([{ table: "lease", key: Uint8Array.of(index), value: Buffer.alloc(MIB) }]);
+        await engine.flushed();
+      }
+    };
     const openView = () => engine.view({ isAbortable: true });
     const assertAborted = (view) => assert.throws(() => view.get("key", key), /slow transfers kept/);
     await overwrite(1);`;
@@ -21,8 +29,9 @@ for (const format of ["SQLITE", "LMDB"]) {
     skip,
   }, () => {
     onVolume(
-      100,
+      160,
       `${setUp}
+      await enlarge();
       const first = openView();
       await overwrite(40);
       assert.equal(first.get("key", key)[0], 0);
@@ -37,8 +46,9 @@ for (const format of ["SQLITE", "LMDB"]) {
 
   test(`${format}: the small commits of a compaction abort a view later than writes do`, { skip }, () => {
     onVolume(
-      100,
+      160,
       `${setUp}
+      await enlarge();
       const remove = async () => {
         engine.commit([{ table: "key", key, value: undefined }]);
         await engine.flushed();
@@ -97,10 +107,11 @@ test("a member with default flags warns about a small volume, and aborts a backu
     assert.match(metrics, /^keelson_disk_total_bytes 268435456$/m);
     assert.ok(Number(/^keelson_disk_free_bytes (.*)/m.exec(metrics)[1]) < (256 - 24) * MIB);
 
+    for (let index = 24; index < 80; index++) await client.put("key" + index, Buffer.alloc(MIB)); // too much for a copy
     const backup = client.maintenance.snapshot();
     await backup.next();
     await churn(256);
-    await assert.rejects(Array.fromAsync(backup), { code: "resource-exhausted", message: /the backup was aborted/ });
+    await assert.rejects(Array.fromAsync(backup), { code: "resource-exhausted", message: /backup was aborted.*did not fit/ });
     assert.match(member.log, /would have filled the disk/);
     await Array.fromAsync(client.maintenance.snapshot());`,
   );

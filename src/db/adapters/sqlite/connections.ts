@@ -28,6 +28,9 @@ export const WRITE_SETTINGS = `
   PRAGMA secure_delete = OFF;
   PRAGMA temp_store = MEMORY;`;
 
+/** A view mostly reads each page once. */
+export const VIEW_CACHE_KIB = 256;
+
 /** A new file is built under a temporary name without a journal, and switches to WAL mode when it is complete. */
 export const BEGIN_BUILD = `PRAGMA journal_mode = OFF; ${CREATE_TABLES}`;
 export const USE_WAL = "PRAGMA journal_mode = WAL;";
@@ -66,6 +69,12 @@ export function connectReadOnly(path: string): DatabaseSync {
   // `immutable` ignores the WAL. Otherwise, the exclusive locking mode keeps the index of the WAL in memory.
   const uri = `${pathToFileURL(path).href}?${walBytes(path) > 0 ? "vfs=unix-none" : "immutable=1"}`;
   return connect(uri, (database) => database.exec("PRAGMA locking_mode = EXCLUSIVE"), { readOnly: true });
+}
+
+/** Opens a complete file that never changes, and that may be deleted while it is open. Throws if it is missing. */
+export function connectImmutable(path: string): DatabaseSync {
+  const setUp = (database: DatabaseSync): void => database.exec(`PRAGMA cache_size = -${VIEW_CACHE_KIB}`);
+  return connect(`${pathToFileURL(path).href}?immutable=1`, setUp, { readOnly: true });
 }
 
 /** Creates a file that only its owner can read. SQLite gives the WAL the same mode and owner. */

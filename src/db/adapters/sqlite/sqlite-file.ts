@@ -6,7 +6,8 @@
 // little, and the WAL is normally empty. Its file keeps a small allocation (wal-file.ts).
 //
 // The exception is a view of an older state, which needs the old pages of the database. SQLite could then copy only a
-// part of the WAL, and would not sync that part. So transactions accumulate in the WAL until such views are closed.
+// part of the WAL, and would not sync that part. So transactions accumulate in the WAL until such views are closed,
+// or have moved to a copy (view-copies.ts).
 //
 // A view is therefore pinned to its state as late as possible: just before the next transaction. If one snapshot
 // transfer ends and another starts immediately, the checkpoint still runs between them.
@@ -18,7 +19,7 @@ import { freeSpace } from "../../../platform/files/index.ts";
 import type { Bounds, EngineView, Row, Table, Write } from "../../mvcc/index.ts";
 import { mapBytes } from "../store/address-space.ts";
 import type { EngineSizes, FileOptions, StoreFile, WriteProgress } from "../store/store-file.ts";
-import { connectReader, connectWritable } from "./connections.ts";
+import { connectReader, connectWritable, VIEW_CACHE_KIB } from "./connections.ts";
 import { openError, readError, writeError } from "./sqlite-errors.ts";
 import { SqliteReader } from "./sqlite-reader.ts";
 import { SqliteWriter } from "./sqlite-writer.ts";
@@ -26,8 +27,6 @@ import { KEPT_WAL_BYTES, preallocateWal, walFileBytes } from "./wal-file.ts";
 
 /** Once the writer has connected, only a checkpoint can find a lock taken, and it must not wait for the main reader. */
 const CONNECT_WRITER = "SELECT 1 FROM sqlite_schema; PRAGMA busy_timeout = 0;";
-/** A view mostly reads each page once. */
-const VIEW_CACHE_KIB = 256;
 /** How often to look for free space after a checkpoint has found the disk full. */
 const SPACE_POLL_MS = 1000;
 
@@ -121,6 +120,10 @@ export class SqliteFile implements StoreFile {
 
   viewGrowthBytes(): number {
     return this.retainedWalBytes;
+  }
+
+  checkpointed(): Promise<void> {
+    return this.lastTask;
   }
 
   sizes(): EngineSizes {

@@ -199,8 +199,7 @@ export class DiskEngine implements Engine {
     while (this.activeCopy !== undefined) await this.activeCopy.catch(() => undefined);
     if (!this.isReadOnly) await this.flushed();
     this.closed = true;
-    this.views.closeAll();
-    await this.file.close();
+    await Promise.all([this.views.closeAll(), this.file.close()]);
   }
 
   /** For an engine whose files were deleted: closes them when the current write is done and all views are closed. */
@@ -227,12 +226,14 @@ export class DiskEngine implements Engine {
 
   private async write(group: readonly PendingRows[]): Promise<void> {
     if (group.some(({ writes }) => writes.length > 0)) {
+      const spaceIsReady = this.views.beforeWrite(this.file, group);
+      if (spaceIsReady !== undefined) await spaceIsReady;
       const startedAt = performance.now();
-      this.views.beforeWrite(this.file, group);
       const { visible, flushed } = this.file.write(group.map(({ writes }) => writes));
       await visible;
       this.pending = this.pending.slice(group.length);
       await flushed;
+      this.views.afterWrite();
       this.onCommit((performance.now() - startedAt) / 1000);
     } else this.pending = this.pending.slice(group.length);
     this._flushedCommits += group.length;

@@ -77,10 +77,19 @@ export class DiskView implements EngineView {
   }
 
   *range(table: Table, bounds: Bounds): Generator<Row, void, undefined> {
-    for (const row of rangeFrom(this.requireOpen(), table, bounds)) {
+    const source = this.requireOpen();
+    for (const row of rangeFrom(source, table, bounds)) {
       yield row;
-      this.requireOpen();
+      const hasMoved = this.requireOpen() !== source;
+      if (hasMoved) return yield* this.range(table, { ...bounds, from: Uint8Array.of(...row[0], 0) });
     }
+  }
+
+  /** Releases the engine's file, and continues with `copy`, which has all rows of this view. The caller closes `copy`. */
+  moveTo(copy: EngineReader): void {
+    this.requireOpen().file.close();
+    const file = { get: copy.get.bind(copy), range: copy.range.bind(copy), close: () => undefined };
+    this.source = { file, pending: [] };
   }
 
   close(): void {

@@ -145,6 +145,11 @@ export class EngineDirectory implements Engines {
     return { bytesOnDisk: sum("bytesOnDisk"), bytesInUse: sum("bytesInUse"), checkpointBytes: sum("checkpointBytes") };
   }
 
+  /** The disk space of the copies that backups and snapshot transfers read. */
+  get copyBytes(): number {
+    return this.options.views?.copyBytes ?? 0;
+  }
+
   /** Throws system errors. */
   freeBytes(): number {
     return freeBytes(this.directory);

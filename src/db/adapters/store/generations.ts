@@ -28,7 +28,7 @@ export function newestGeneration(directory: string): Generation | undefined {
   return generations.sort((a, b) => a.number - b.number).at(-1);
 }
 
-/** Deletes the temporary files that a crash has left, such as the incomplete copy of a defragmentation. */
+/** Deletes the temporary files that a crash has left, such as the incomplete copy of a defragmentation or a view. */
 export function removeUnfinishedCopies(directory: string): void {
   removeOwnFiles(directory, (name) => TEMPORARY_PART.test(name));
 }

@@ -28,6 +28,8 @@ export interface StoreFile extends EngineReader {
   view(): EngineView;
   /** The disk space that writes have used, and that cannot be reused until the open views are closed. */
   viewGrowthBytes(): number;
+  /** Resolves when the checkpoint that follows the closing of a view has run. Only SQLite files implement this method. */
+  checkpointed?(): Promise<void>;
   sizes(): EngineSizes;
   /** Estimates the size of the rows in a new SQLite file. Only lmdb files implement this method. */
   convertedBytes?(): number;

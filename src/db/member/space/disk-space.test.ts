@@ -7,21 +7,22 @@ const MIB = 1024 * 1024;
 const IDLE = { isAlarmed: false, isHolding: false };
 
 /** Creates a single-member cluster with a frozen clock, whose next WAL segment is already preallocated. */
-function lone({ freeMib = 0, unusedMib = 0, unstoredMib = 0 }) {
+function lone({ freeMib = 0, usedMib = 0, unusedMib = 0, unstoredMib = 0, copyMib = 0 }) {
   const disk = { freeBytes: freeMib * MIB };
   const replica = {
     appliedIndex: 1,
     appendedBytes: 0,
     unstoredBytes: unstoredMib * MIB,
-    logNeeds: { reserveBytes: 0, nextSegmentBytes: 0 },
-    given: { freeBytes: 0, headroomBytes: 0 },
+    logNeeds: { reserveBytes: 0, nextSegmentBytes: 0, reclaimableBytes: 0 },
+    given: { freeBytes: 0, headroomBytes: 0, retainableBytes: 0 },
     members: () => [1],
-    setDiskSpace(given: { freeBytes: number; headroomBytes: number }) {
+    setDiskSpace(given: { freeBytes: number; headroomBytes: number; retainableBytes: number }) {
       this.given = given;
     },
   };
   const store = { sizeBytes: 0, liveKeys: 0, pendingWrites: 0, unflushedCommits: 0, compaction: "done" };
-  const engines = { freeBytes: () => disk.freeBytes, sizes: () => ({ bytesOnDisk: unusedMib * MIB, bytesInUse: 0 }) };
+  const sizes = () => ({ bytesOnDisk: (usedMib + unusedMib) * MIB, bytesInUse: usedMib * MIB });
+  const engines = { freeBytes: () => disk.freeBytes, sizes, copyBytes: copyMib * MIB };
   const parts = { member: { replica, watchable: { store } }, replica, clock: { now: () => 0 }, storage: { engines } };
   const space = new DiskSpace(parts as unknown as SpaceParts & LoopAccess);
   space.check(IDLE);
@@ -42,6 +43,15 @@ test("DiskSpace admits one large write into pages freed by a deletion, although 
   assert.equal(space.isBusy(1.5 * MIB), false);
   space.admitted(1.5 * MIB);
   assert.equal(space.isBusy(1), true);
+});
+
+test("the copy that a transfer reads causes no compaction, rejects no write, and does not end the log's retention", () => {
+  const before = lone({ freeMib: 180, usedMib: 100 });
+  const during = lone({ freeMib: 80, usedMib: 100, copyMib: 100 });
+  assert.ok(before.space.used > 0);
+  assert.equal(during.space.used, before.space.used);
+  assert.equal(during.replica.given.headroomBytes, before.replica.given.headroomBytes);
+  assert.deepEqual([during.replica.given.freeBytes, during.replica.given.retainableBytes], [80 * MIB, 10 * MIB]);
 });
 
 test("the free space reported to the WAL excludes the space that pending store writes need", () => {

@@ -13,7 +13,7 @@ export interface SpaceParts {
   readonly clock: Clock;
   readonly storage: {
     readonly notes: NoteFiles;
-    readonly engines: Pick<EngineMaintenance, "sizes" | "freeBytes" | "freeSpace">;
+    readonly engines: Pick<EngineMaintenance, "sizes" | "freeBytes" | "freeSpace" | "copyBytes">;
     readonly logVolume?: Volume | undefined;
   };
   readonly log: Pick<EventLog, "info" | "warn">;
