@@ -8,6 +8,7 @@ import { Client } from "../../../../src/client/index.ts";
 import { runKeelson } from "../../../support/run-program.ts";
 import type { Pod } from "../pod.ts";
 import type { Site } from "../site.ts";
+import { abortOutcome } from "./aborts.ts";
 import type { Load } from "./load.ts";
 import { pacedBackup } from "./paced-backup.ts";
 
@@ -38,19 +39,20 @@ export const ENDURANCE_EVENTS: Readonly<Record<string, (scene: Scene) => Promise
 
 async function backup({ site }: Scene): Promise<string> {
   const command = ["snapshot", "save", path.join(site.directory, "backup.db")];
-  return await maintain(site.random.pick(site.pods), command, /the backup was aborted/);
-}
-
-async function defragment({ site }: Scene): Promise<string> {
-  return await maintain(site.random.pick(site.pods), ["defrag"], /not enough free space/);
+  const { status, stderr } = await maintain(site.random.pick(site.pods), command);
+  return status === 0 ? "finished" : abortOutcome(stderr);
 }
 
 /** At full speed, the load writes a volume within seconds, so even a fast task may run out of space. */
-async function maintain(pod: Pod, command: readonly string[], noSpace: RegExp): Promise<string> {
-  const { status, stderr } = await runKeelson([...command, ...TIMEOUT_FLAGS, `--endpoints=${pod.clientUrl}`]);
+async function defragment({ site }: Scene): Promise<string> {
+  const { status, stderr } = await maintain(site.random.pick(site.pods), ["defrag"]);
   if (status === 0) return "finished";
-  assert.match(stderr, noSpace);
+  assert.match(stderr, /not enough free space/);
   return "aborted";
+}
+
+function maintain(pod: Pod, command: readonly string[]): ReturnType<typeof runKeelson> {
+  return runKeelson([...command, ...TIMEOUT_FLAGS, `--endpoints=${pod.clientUrl}`]);
 }
 
 async function slowBackup({ site, written }: Scene): Promise<string> {
@@ -65,22 +67,24 @@ async function slowBackup({ site, written }: Scene): Promise<string> {
   await written(1);
   isSlow = false;
   const outcome = await downloaded;
-  if (outcome === "finished") return outcome;
-  assert.match(outcome, /the backup was aborted/);
-  return "aborted";
+  return outcome === "finished" ? outcome : abortOutcome(outcome);
 }
 
 /** Throttles a follower until it needs a snapshot, which is then sent over the same slow link. */
 async function slowFollower({ site, written }: Scene): Promise<string> {
   const [, follower] = await site.roles();
-  const countTransfers = (): number => countLogLines(site.pods, "started sending a snapshot");
+  const countTransfers = (): number => logLines(site.pods, "started sending a snapshot").length;
   const transfersBefore = countTransfers();
-  const abortsBefore = countLogLines(site.pods, "would have filled the disk");
+  const aborts = (): readonly string[] => logLines(site.pods, "would have filled the disk");
+  const abortsBefore = new Set(aborts()); // each line has a timestamp
   using _link = throttle(follower);
   await written(0.25); // the leader's log is limited to a quarter of the free space
   await site.until("the leader sends a snapshot", () => countTransfers() > transfersBefore);
   await written(1);
-  return countLogLines(site.pods, "would have filled the disk") > abortsBefore ? "transfer aborted" : "no abort needed";
+  const [outcome] = aborts()
+    .filter((line) => !abortsBefore.has(line))
+    .map(abortOutcome);
+  return outcome === undefined ? "no abort needed" : `transfer ${outcome}`;
 }
 
 /** Kills and restarts a member. The first member is never chosen, because a restart would hide a memory leak. */
@@ -91,8 +95,8 @@ async function kill({ site }: Scene): Promise<string> {
   return "restarted";
 }
 
-function countLogLines(pods: readonly Pod[], text: string): number {
-  return pods.flatMap(({ log }) => log.split("\n")).filter((line) => line.includes(text)).length;
+function logLines(pods: readonly Pod[], text: string): readonly string[] {
+  return pods.flatMap(({ log }) => log.split("\n")).filter((line) => line.includes(text));
 }
 
 /** Limits the traffic from its peers to a member. The loopback interface belongs to the test's network namespace. */

@@ -1,4 +1,4 @@
-// The endurance test's backup under a moderate write rate. Unlike the backups at full speed, it must finish.
+// The endurance test's backup under a moderate write rate. It must always finish, and is restored.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { createWriteStream, rmSync } from "node:fs";
