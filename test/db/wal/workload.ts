@@ -12,7 +12,7 @@ import {
 import { type Entry, type HardState, membershipOf, type Snapshot } from "../../../src/raft/index.ts";
 
 export const IDENTITY = { clusterId: 0xc1a5_7e12_0000_0001n, memberId: 0xfeed_0000_0000_0002n };
-export const OPTIONS: WalOptions = { identity: IDENTITY, nonce: 7, segmentBytes: 8192 };
+export const OPTIONS: WalOptions = { identity: IDENTITY, nonce: 7, segmentBytes: 8192, mayKeepSpare: () => true };
 const MEMBERSHIP = membershipOf(["a", "b", "c"]);
 
 /** A member's persistent Raft state, in the shape of InitialState. */
