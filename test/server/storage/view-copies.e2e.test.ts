@@ -6,7 +6,6 @@ import { onVolume } from "./on-volume.ts";
 /** `store` writes rows of 100 kB. `churn` overwrites one row, so only a view makes the disk use grow. */
 const SET_UP = `
   const { OpenViews } = await import("./src/db/adapters/index.ts");
-  const { COPIES_MAX } = await import("./src/db/adapters/store/view-copies.ts");
   const { eventually } = await import("./test/support/eventually.ts");
   const views = new OpenViews();
   const engine = new DiskEngine(dir + "/store", { onFailure: assert.fail, views });
@@ -119,9 +118,9 @@ scenario(
   "overlapping views get a limited number of copies, and only the others are aborted",
   200,
   `await store(2);
-  const opened = Array.from({ length: COPIES_MAX + 2 }, openView);
+  const opened = Array.from({ length: 10 }, openView);
   await churnUntil(() => !isReadable(opened.at(-1)));
-  assert.deepEqual(opened.map(isReadable), opened.map((_, at) => at < COPIES_MAX));
+  assert.deepEqual(opened.map(isReadable), opened.map((_, at) => at < 8));
   assertAborted(opened.at(-1), /8 other transfers had copies/);
   await churn(1);
   assert.equal(walBytes(), MIB);`,

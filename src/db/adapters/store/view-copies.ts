@@ -14,7 +14,7 @@ import { ViewCopy } from "./view-copy.ts";
 const MIB = 1024 * 1024;
 /** A copy is worth writing once the views retain this share of the store's size, and at least `bytesMin`. */
 const DUE_GROWTH = { share: 1 / 8, bytesMin: 8 * MIB };
-export const COPIES_MAX = 8;
+const COPIES_MAX = 8;
 /**
  * Until a copy is complete, each transaction enlarges SQLite's WAL. If the copy barely fits, a transaction waits this
  * long for it. Otherwise a compaction, which can rewrite the whole store within a second, would take the copy's space.
