@@ -24,7 +24,10 @@ const HINT_BY_ERROR: ReadonlyMap<ErrorName, string> = new Map([
     "the member is starting, catching up or unhealthy (/readyz says why): wait, or give another one in --endpoints",
   ],
   ["request-too-large", "split the value, or raise --max-request-bytes of the members"],
-  ["no-space", "delete keys, then run `compact REVISION`, `defrag --cluster` and `alarm disarm`"],
+  [
+    "no-space",
+    "delete keys, then run `compact REVISION`, `defrag --cluster` and `alarm disarm`; if old values have filled the database, set --auto-compaction-under-pressure=true on every member",
+  ],
 ]);
 
 /**
