@@ -70,6 +70,7 @@ export class ViewCopies {
     if (this.views.length < this.copies.size) return;
     for (const [view, source] of candidates) {
       if (source.wasTried || !isCopyDue(source)) continue;
+      if (canCopyWait(source.dataBytes, source.file.viewGrowthBytes(), this.availableBytes(source.file))) continue;
       const isAtLimit = this.copies.size >= COPIES_MAX;
       const obstacle = isAtLimit ? `${COPIES_MAX} other transfers had copies of the store` : this.shortageOf(source);
       if (obstacle === undefined) return this.start(view, source);
@@ -164,6 +165,17 @@ export class ViewCopies {
 function isCopyDue({ file, dataBytes }: CopySource): boolean {
   const dueBytes = Math.max(DUE_GROWTH.bytesMin, DUE_GROWTH.share * dataBytes);
   return file.checkpointed !== undefined && file.viewGrowthBytes() > dueBytes;
+}
+
+/**
+ * Whether a copy that is due should start later. If the disk holds only one copy of the store, a backup file or a
+ * defragmentation may need that space. The copy then waits for as long as it would still fit easily, and the view is
+ * far from being aborted.
+ */
+export function canCopyWait(dataBytes: number, growthBytes: number, availableBytes: number): boolean {
+  const spareBytes = availableBytes - dataBytes - RESERVE_BYTES;
+  const marginBytes = Math.max(RESERVE_BYTES, dataBytes / 4);
+  return spareBytes < dataBytes && spareBytes > marginBytes && growthBytes + 2 * marginBytes < availableBytes;
 }
 
 /** A value can occupy twice its size in SQLite's WAL. */
