@@ -20,7 +20,10 @@ export function unusedValues(
   const successful = operations.filter(({ recorded }) => recorded.outcome === "ok");
   if (successful.length === 0) {
     const cause = operations.length === 0 ? "the history has no operations" : "no operation returned successfully";
-    warnings.addUnchecked("vacuous", 0, () => `${cause}, so the verdict says nothing about the system`);
+    const reason = (): string => `${cause}, so the verdict says nothing about the system`;
+    // A trace records a whole run, which may concern only elections or membership.
+    if (format === "trace") warnings.add("vacuous", 0, reason);
+    else warnings.addUnchecked("vacuous", 0, reason);
   }
   for (const { recorded, verb, key } of operations) {
     if (!hasKeys || key !== undefined || verb === "txn") continue;
