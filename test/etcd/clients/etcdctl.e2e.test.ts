@@ -281,7 +281,10 @@ describe(`etcdctl against ${product}`, { skip: skipWithout("etcdctl") }, () => {
   });
 
   test("after a NOSPACE alarm, etcdctl compaction, defrag and alarm disarm make the store writable again", async () => {
-    const small = await Cluster.start({ product, flags: ["--quota-backend-bytes=4194304", "--auto-compaction-retention=0"] });
+    const small = await Cluster.start({
+      product,
+      flags: ["--quota-backend-bytes=4194304", "--auto-compaction-retention=0"],
+    });
     try {
       const smallCtl = new Etcdctl(small);
       const value = "x".repeat(1_000_000);
