@@ -10,14 +10,24 @@ test("sorting by value gives the order of a stable sort, however many runs and m
     limit: fc.nat(40),
     sortOrder: fc.constantFrom("ascend", "descend"),
     recordCacheBytes: fc.constantFrom(100, 1000, 4000, 1e6),
+    // Many other records make the range look up its own, and few make it scan the store.
+    otherKeys: fc.constantFrom(0, 5, 250),
   });
-  const property = fc.property(values, options, (texts, { limit, sortOrder, recordCacheBytes }) => {
-    const thresholds = { ...DEFAULT_THRESHOLDS, recordCacheBytes, rangeBatchKeys: 7 };
+  const property = fc.property(values, options, (texts, { limit, sortOrder, recordCacheBytes, otherKeys }) => {
+    const thresholds = { ...DEFAULT_THRESHOLDS, recordCacheBytes, rangeBatchKeys: 7, sortRunKeys: 9 };
     const store = runAllSteps(Store.opening(new MemoryEngine(), Number.POSITIVE_INFINITY, thresholds));
     assert.ok(store instanceof Store);
     const kvs = texts.map((text, at) => ({ key: Buffer.of(1, at), value: Buffer.from(text) }));
-    for (const request of kvs.toReversed()) store.apply({ type: "put", request });
-    const result = store.range({ key: Buffer.of(1), rangeEnd: Buffer.of(2), sortTarget: "value", sortOrder, limit });
+    const put = (key: Buffer, value = Buffer.from("ab")) => store.apply({ type: "put", request: { key, value } });
+    // Besides the versions to sort, the store has older, deleted, newer and unrelated ones.
+    for (const key of [Buffer.of(1), ...kvs.slice(0, 3).map(({ key }) => key)]) put(key);
+    store.apply({ type: "delete-range", request: { key: Buffer.of(1) } });
+    for (let at = 0; at < otherKeys; at++) put(Buffer.of(2 * (at % 2), at));
+    for (const { key, value } of kvs.toReversed()) put(key, value);
+    const { revision } = store;
+    for (const key of [Buffer.of(1), ...kvs.slice(-3).map(({ key }) => key)]) put(key);
+    const range = { key: Buffer.of(1), rangeEnd: Buffer.of(2), revision };
+    const result = store.range({ ...range, sortTarget: "value", sortOrder, limit });
     assert.ok(!isRefused(result));
     const sign = sortOrder === "ascend" ? 1 : -1;
     const expected = kvs.toSorted((a, b) => sign * a.value.compare(b.value)).slice(0, limit || undefined);

@@ -4,10 +4,13 @@
 // the member's memory, so sorting by value is an external merge sort with the store as its disk: it sorts as many values
 // as fit, keeps only the order of their versions (a run), and reads the values again to merge the runs.
 import { Heap, type Steps } from "../../base/index.ts";
-import { compareBytes } from "./bytes.ts";
+import { compareBytes, textOf } from "./bytes.ts";
 import type { Version } from "./key-history.ts";
+import { inRange, type KeyInterval } from "./key-index.ts";
+import { decodeKeyValue } from "./key-value.ts";
 import { ReadAhead } from "./read-ahead.ts";
 import type { RangeRequest } from "./requests.ts";
+import { isTombstone, revisionKey, revisionOf } from "./revision.ts";
 import { sortInSteps } from "./sort-in-steps.ts";
 import { COST, type StepBudget } from "./step-budget.ts";
 import { fetchUncached, type StoreState } from "./store-state.ts";
@@ -26,13 +29,12 @@ const FIELDS = { version: "version", create: "createRevision", mod: "main" } as 
 
 /** Returns undefined for a range that is sorted by key, which is the order of the index. */
 export function sorterFor(state: StoreState, request: RangeRequest, budget: StepBudget): RangeSorter | undefined {
-  const { sortOrder, sortTarget = "key", limit = 0 } = request;
+  const { sortTarget = "key" } = request;
   if (sortTarget === "key") return undefined;
-  const sign = sortOrder === "descend" ? -1 : 1;
-  const context = { state, budget, limit: limit > 0 ? limit : Number.POSITIVE_INFINITY };
-  if (sortTarget === "value") return new ValueSorter(context, sign);
+  const context = contextOf(state, request, budget);
+  if (sortTarget === "value") return new ValueSorter(context);
   const field = FIELDS[sortTarget];
-  const smallest = new Smallest<Version>(context, (a, b) => sign * (a[field] - b[field]));
+  const smallest = new Smallest<Version>(context, (a, b) => context.sign * (a[field] - b[field]));
   return {
     *add(versions) {
       for (const version of versions) if (smallest.wants(version)) smallest.items.push(version);
@@ -42,10 +44,31 @@ export function sorterFor(state: StoreState, request: RangeRequest, budget: Step
   };
 }
 
+/** Whether reading all of the store's records in their stored order is faster than looking up `count` of them. */
+export function isScanFaster({ buffer }: StoreState, count: number): boolean {
+  return buffer.keyRows * COST.scanRecord + (COST.perKilobyte * buffer.sizeBytes) / 1024 < count * COST.readRecord;
+}
+
+/** Sorts a whole range by value, as of revision `at`, by scanning the store. Ignores the filters of the request. */
+export function* sortByScanning(
+  state: StoreState,
+  request: RangeRequest,
+  { range, at, budget }: { readonly range: KeyInterval; readonly at: number; readonly budget: StepBudget },
+): Steps<readonly Version[]> {
+  const sorter = new ValueSorter(contextOf(state, request, budget));
+  yield* sorter.scan(range, at);
+  return yield* sorter.finish();
+}
+
 interface SortContext {
   readonly state: StoreState;
   readonly budget: StepBudget;
   readonly limit: number;
+  readonly sign: 1 | -1;
+}
+
+function contextOf(state: StoreState, { sortOrder, limit = 0 }: RangeRequest, budget: StepBudget): SortContext {
+  return { state, budget, limit: limit > 0 ? limit : Number.POSITIVE_INFINITY, sign: sortOrder === "descend" ? -1 : 1 };
 }
 
 /** Collects candidates for the first `limit` items of a sequence. */
@@ -54,7 +77,7 @@ class Smallest<Item> {
   private readonly context: SortContext;
   private readonly compare: (a: Item, b: Item) => number;
   /** The last item of the result so far, once that has `limit` items. */
-  private last: Item | undefined;
+  last: Item | undefined;
 
   constructor(context: SortContext, compare: (a: Item, b: Item) => number) {
     this.context = context;
@@ -100,7 +123,8 @@ class ValueSorter implements RangeSorter {
   private largestBytes = 0;
   private runs: (readonly Version[])[] = [];
 
-  constructor(context: SortContext, sign: 1 | -1) {
+  constructor(context: SortContext) {
+    const { sign } = context;
     this.context = context;
     this.compare = (a, b) => sign * compareBytes(a.value, b.value) || (a.version.key < b.version.key ? -1 : 1);
     this.smallest = new Smallest(context, this.compare);
@@ -108,7 +132,6 @@ class ValueSorter implements RangeSorter {
   }
 
   *add(versions: readonly Version[]): Steps<void> {
-    const { smallest } = this;
     const { state, budget } = this.context;
     let position = 0;
     const upcoming = () => versions.slice(position, position + state.thresholds.readAheadRecords);
@@ -118,16 +141,54 @@ class ValueSorter implements RangeSorter {
       if (state.isReplaced) return;
       const { value } = fetchUncached(state, version, readAhead);
       position++;
-      if (smallest.wants({ version, value })) {
-        const item = { version, value: new Uint8Array(value) }; // the record shares its buffer with others
-        smallest.items.push(item);
-        this.bytes += bytesOf(item);
-        this.largestBytes = Math.max(this.largestBytes, bytesOf(item));
-        if (this.bytes > this.bytesMax) yield* this.endRun();
-        else if (smallest.isFull) this.bytes = (yield* smallest.sort()).reduce((sum, kept) => sum + bytesOf(kept), 0);
-      }
+      const item = { version, value };
+      if (this.smallest.wants(item)) yield* this.keep(item);
       if (budget.spend(costOf(value))) yield;
     }
+  }
+
+  /** Adds the versions that `range` has at revision `at`. The index is asked only about values that may be wanted. */
+  *scan(range: KeyInterval, at: number): Steps<void> {
+    const { state, budget, sign } = this.context;
+    const { sortRunKeys, historyChunkBytes } = state.thresholds;
+    const to = revisionKey({ main: at + 1, sub: 0 });
+    let from: Uint8Array | undefined = revisionKey({ main: 0, sub: 0 });
+    while (from !== undefined && !state.isReplaced) {
+      // An iteration over rows must not continue after a yield, so candidates are collected first.
+      const rows = state.buffer.range("key", { from, to });
+      const { last } = this.smallest;
+      const candidates: Valued[] = [];
+      let count = 0;
+      let bytes = 0;
+      from = undefined;
+      for (const [rowKey, record] of rows) {
+        if (count === sortRunKeys || bytes >= historyChunkBytes) {
+          from = rowKey;
+          break;
+        }
+        count++;
+        bytes += record.length;
+        const { key, value } = decodeKeyValue(record);
+        if (isTombstone(rowKey) || (last !== undefined && sign * compareBytes(value, last.value) > 0)) continue;
+        const name = textOf(key);
+        const version = inRange(range, name) ? state.index.at(name, at) : undefined;
+        const { main, sub } = revisionOf(rowKey);
+        if (version?.main === main && version.sub === sub) candidates.push({ version, value });
+      }
+      for (const item of candidates) if (this.smallest.wants(item)) yield* this.keep(item);
+      const cost = count * COST.scanRecord + candidates.length * COST.readRecord + (COST.perKilobyte * bytes) / 1024;
+      if (budget.spend(cost)) yield;
+    }
+  }
+
+  private *keep({ version, value }: Valued): Steps<void> {
+    const { smallest } = this;
+    const item = { version, value: new Uint8Array(value) }; // the record shares its buffer with others
+    smallest.items.push(item);
+    this.bytes += bytesOf(item);
+    this.largestBytes = Math.max(this.largestBytes, bytesOf(item));
+    if (this.bytes > this.bytesMax) yield* this.endRun();
+    else if (smallest.isFull) this.bytes = (yield* smallest.sort()).reduce((sum, kept) => sum + bytesOf(kept), 0);
   }
 
   *finish(): Steps<readonly Version[]> {

@@ -8,7 +8,7 @@
 // 5 ms after every 64 KiB that the thread allocates.
 
 /** The costs of operations, in units of about 0.1 µs. */
-export const COST = { visitKey: 1, readRecord: 20, changeKey: 40, perKilobyte: 2 } as const;
+export const COST = { visitKey: 1, scanRecord: 7, readRecord: 20, changeKey: 40, perKilobyte: 2 } as const;
 
 /** The budget of one step, which corresponds to 2 to 5 ms. */
 export const STEP_UNITS = 30_000;
