@@ -1,29 +1,57 @@
-// Garbage collection for the buffers of a member in a small container.
+// Garbage collection for a member's buffers.
 //
-// Buffers lie outside V8's heap, and V8 collects old ones only after they have grown by 64 MiB. A large value is copied
-// several times on its way to the disk, so a burst of puts leaves that much garbage within a second. A container of
-// 256 MiB cannot hold that much in addition to its keys.
+// Buffers lie outside V8's heap. A large value is copied several times on its way to the disk or to a client, so a burst
+// of requests leaves many megabytes of dead buffers before the heap itself needs a collection. After 64 MiB, V8 would
+// collect the whole heap, which takes time for every key in the store. Most buffers die young, so collecting only the
+// young generation frees them at a fraction of that cost.
+//
+// Old buffers need a full collection. A container of 256 MiB cannot hold 64 MiB of them in addition to its keys.
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import type { Clock } from "../../base/index.ts";
+import { systemClock } from "../../db/adapters/index.ts";
 
-/** V8's own threshold. */
+/** V8's own threshold for a full collection. */
 const V8_GROWTH_BYTES = 64 * 1024 * 1024;
-const CHECK_MS = 20;
+const YOUNG_GROWTH_BYTES = Number(process.env["YG"] ?? 8) * 1024 * 1024;
+const FULL_CHECK_MS = 20;
+const YOUNG_CHECK_MS = 1;
 
-/** Collects garbage whenever buffers have grown by `growthBytes`, unless V8 does so earlier. */
+let checkYoung: (() => void) | undefined;
+let nextYoungCheckAt = 0;
+
+/** The system clock, which also checks the young buffers when work is scheduled. A timer would wake an idle member. */
+export const collectingClock: Clock = {
+  ...systemClock,
+  nextTurn(callback) {
+    systemClock.nextTurn(callback);
+    const now = performance.now();
+    if (now < nextYoungCheckAt) return;
+    nextYoungCheckAt = now + YOUNG_CHECK_MS;
+    checkYoung?.();
+  },
+};
+
+/** Starts to collect young buffers early, and all garbage whenever buffers have grown by `growthBytes`. */
 export function collectBuffers(growthBytes: number): void {
-  if (growthBytes >= V8_GROWTH_BYTES) return;
   setFlagsFromString("--expose-gc");
-  const collect: () => void = runInNewContext("gc");
+  const collect: NodeJS.GCFunction | undefined = runInNewContext("globalThis.gc");
   setFlagsFromString("--no-expose-gc"); // cached code is valid only under the same flags
+  if (collect === undefined) return; // Bun and Deno ignore the flag
+  checkYoung = whenGrownBy(YOUNG_GROWTH_BYTES, () => collect({ type: "minor" }));
+  if (growthBytes < V8_GROWTH_BYTES) setInterval(whenGrownBy(growthBytes, collect), FULL_CHECK_MS).unref();
+}
+
+/** Returns a function that calls `collect` if buffers have grown by `growthBytes` since the last collection. */
+function whenGrownBy(growthBytes: number, collect: () => void): () => void {
   let lowestBytes = externalBytes();
-  setInterval(() => {
+  return () => {
     const bytes = externalBytes();
     lowestBytes = Math.min(lowestBytes, bytes);
     if (bytes - lowestBytes < growthBytes) return;
     collect();
     lowestBytes = externalBytes();
-  }, CHECK_MS).unref();
+  };
 }
 
 function externalBytes(): number {

@@ -10,6 +10,8 @@ const FLAGS = [
   // After a burst of requests, V8 would allocate their objects in the old space from then on, where they keep all their
   // referents alive.
   "--no-allocation-site-pretenuring",
+  // By default, a dead buffer counts as used memory until the next collection. See collect-buffers.ts.
+  "--no-concurrent-array-buffer-sweeping",
 ];
 
 /**
