@@ -54,7 +54,9 @@ test("the client presents its certificate, and the tls option enables TLS for en
   }
   assert.equal(await put(`https://127.0.0.1:${port}`, { ca: Buffer.from(ca), ...alice }), "OK");
   await using plain = await FakeMember.start({ put: () => ({ header }) });
-  assert.equal(await put(`http://${plain.endpoint}`, { ca, ...alice }), "OK");
+  await assert.rejects(put(`http://${plain.endpoint}`, { ca, ...alice }), /tls is set, but every endpoint/);
+  await using mixed = new Client({ endpoints: [`http://${plain.endpoint}`, `https://127.0.0.1:${port}`], tls: { ca } });
+  assert.ok((await mixed.put("k", "v")).header, "only the member without TLS accepts a client without a certificate");
 });
 
 test("the client verifies the server certificate's CA and host name, unless insecureSkipVerify is set", async () => {
