@@ -92,8 +92,10 @@ export class Reloadable<T> {
 }
 
 async function readFiles<T>({ files, inMemory }: ReloadableOptions<T>): Promise<FileContents> {
-  const read = async (file: string) => [file, inMemory?.get(file) ?? (await readCredentialFile(file))] as const;
-  return new Map(await Promise.all([...new Set(files)].map(read)));
+  const contents = new Map<string, Buffer>();
+  // One at a time, so that the error always names the same file if several are missing.
+  for (const file of new Set(files)) contents.set(file, inMemory?.get(file) ?? (await readCredentialFile(file)));
+  return contents;
 }
 
 function isSame(one: ReadResult, other: ReadResult): boolean {
