@@ -163,8 +163,8 @@ const BY_THRESHOLD: Readonly<Record<keyof StoreThresholds, PlantedBug>> = {
     },
     [
       "watch/watchable-store.ts",
-      "watcherEvents.add(this.asRequested(watcher, wanted), length);",
-      "watcherEvents.add(this.asRequested(watcher, wanted).slice(length.isLong ? 1 : 0), length);",
+      "watcherEvents.add(requested, length);",
+      "watcherEvents.add(requested.slice(length.isLong ? 1 : 0), length);",
     ],
   ),
 };
