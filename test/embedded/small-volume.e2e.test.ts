@@ -56,7 +56,7 @@ for (const mib of [96, 104]) {
     options,
     () => {
       const program = `
-    const filling = await open({ dir, flags: { "auto-compaction-retention": "1h" } });
+    const filling = await open({ dir, flags: { "auto-compaction-retention": "0" } });
     // At this pace the store keeps up with the log. The unapplied entries must fit into the reclaimed space.
     const { at } = await untilError(async (round) => { await putAll(filling, "cart/"); await filling.put("round", "" + round); await delay(100) });
     await filling.stop();
@@ -85,7 +85,7 @@ test("on a volume filled by another process, a member serves reads and backups u
 for (const how of ["killed", "killed while idle", "stopped"]) {
   test(`a member that was ${how} reclaims its WAL padding to start on a completely full volume`, options, () => {
     const program = `
-    const withHistory = () => open({ dir, flags: { "auto-compaction-retention": "1h" } });
+    const withHistory = () => open({ dir, flags: { "auto-compaction-retention": "0" } });
     { await using db = await withHistory(); for (let megabytes = 0; megabytes < 38; megabytes++) await putAll(db, "cart/"); }
     const filling = await withHistory();
     await filling.put("last", "1");

@@ -132,7 +132,7 @@ test("a startup fills a sparse last segment, unless that would use up the reserv
   skip: withoutVolumes,
 }, async () => {
   await using volume = await PrivateVolume.create(128);
-  await using member = await CheckedMember.start({ volume });
+  await using member = await CheckedMember.start({ volume, flags: ["--auto-compaction-under-pressure=false"] });
   await member.put(100);
   assert.equal(await member.process.stop(), 0);
   const segment = lastSegment(member.layout);

@@ -45,7 +45,7 @@ test("defragmentation, backups and a restore report the space that they need, an
   onVolume(
     100,
     `
-    await using cluster = await Cluster.start({ product: "keelson" });
+    await using cluster = await Cluster.start({ product: "keelson", flags: ["--auto-compaction-under-pressure=false"] });
     await using client = new Client({ endpoints: [cluster.endpoints] });
     await fill(client);
     await client.maintenance.defragment();

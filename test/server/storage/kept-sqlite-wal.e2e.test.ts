@@ -30,7 +30,8 @@ async function commit(member: CheckedMember, suffix: "" | "-wal" = ""): Promise<
 
 test("small commits succeed on a full disk", { skip: withoutVolumes }, async (t) => {
   await using volume = await PrivateVolume.create(128);
-  await using member = await CheckedMember.start({ volume });
+  // With compaction under pressure, a single member would reject the puts.
+  await using member = await CheckedMember.start({ volume, flags: ["--auto-compaction-under-pressure=false"] });
   const moments: Record<string, () => Promise<unknown>> = {
     "after a clean restart": () => member.process.stop().then(() => member.restart()),
     "after a crash": () => member.restart(),
