@@ -1,6 +1,13 @@
 // Reads rows through one SQLite connection.
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
-import { type Bounds, compareBytes, type EngineReader, type Row, type Table } from "../../mvcc/index.ts";
+import {
+  BATCHED_VALUE_BYTES_MAX,
+  type Bounds,
+  compareBytes,
+  type EngineReader,
+  type Row,
+  type Table,
+} from "../../mvcc/index.ts";
 import type { EngineSizes } from "../store/store-file.ts";
 import { PAGE_BYTES } from "./schema.ts";
 import { Slicer } from "./slicer.ts";
@@ -10,7 +17,7 @@ import { damageError, readError } from "./sqlite-errors.ts";
 const FIRST_CHUNK_ROWS = 32;
 const CHUNK_ROWS = 256;
 /** Larger values are read one at a time, which limits a chunk to 1 MiB. */
-const INLINE_BYTES_MAX = 4096;
+const INLINE_BYTES_MAX = BATCHED_VALUE_BYTES_MAX;
 /** Every key is shorter than this, so one number can hold a key's length together with another length or an offset. */
 const KEY_LENGTH_LIMIT = 128;
 const LOWEST_KEY = Uint8Array.of(0);

@@ -39,6 +39,9 @@ export const COMMIT_BYTES = 4 * 1024 * 1024;
  */
 export const DELETION_DISK_BYTES = 16 * 1024;
 
+/** `getBatch` may leave out larger values, which are no faster to read together. */
+export const BATCHED_VALUE_BYTES_MAX = 4096;
+
 export interface EngineReader {
   get(table: Table, key: Uint8Array): Uint8Array | undefined;
   /**
