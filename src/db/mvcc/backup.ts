@@ -102,12 +102,19 @@ function leaseBucketOf(file: BoltFile): string {
   return firstDeadlineRow === undefined || isWrittenByEtcd(file) ? "lease" : DEADLINES_BUCKET;
 }
 
+/** Fills a new engine from a backup, and yields after each commit. See `commitsIn`. */
+export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, void, undefined> {
+  for (const writes of commitsIn(new BoltFile(read))) {
+    engine.commit(writes);
+    yield;
+  }
+}
+
 /**
- * Fills a new engine from a Keelson or etcd backup, yielding after every few MiB. Members and alarms are skipped, and
+ * Yields the commits that fill a new engine from a Keelson or etcd backup. Members and alarms are skipped, and
  * db/auth/backup.ts restores the users. Throws BoltError if the file is corrupt or its revisions are too high.
  */
-export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, void, undefined> {
-  const file = new BoltFile(read);
+export function* commitsIn(file: BoltFile): Generator<readonly Write[], void, undefined> {
   let writes: Write[] = [];
   let bytes = 0;
   let revision = 1; // that of an empty store; the "key" rows are in revision order, so the last has the highest
@@ -118,10 +125,9 @@ export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, 
       writes.push({ table, key, value });
       bytes += key.length + value.length;
       if (bytes < COMMIT_BYTES) continue;
-      engine.commit(writes);
+      yield writes;
       writes = [];
       bytes = 0;
-      yield;
     }
   }
   for (const [name, main] of compactionsIn(file)) {
@@ -129,7 +135,7 @@ export function* restoreBackup(engine: Engine, read: ReadFile): Generator<void, 
     writes.push({ table: "meta", key: name, value: encodeNumber(main) });
   }
   writes.push({ table: "meta", key: bytesOf("revision"), value: encodeNumber(revision) });
-  engine.commit(writes);
+  yield writes;
 }
 
 /** Returns the revision that `restoreBackup` would give the store. Reads and validates every key in the same way. */
