@@ -1,4 +1,4 @@
-// Garbage collection for a member's buffers.
+// Garbage collection for the buffers of a member with a memory limit.
 //
 // Buffers lie outside V8's heap. A large value is copied several times on its way to the disk or to a client, so a burst
 // of requests leaves many megabytes of dead buffers before the heap itself needs a collection. After 64 MiB, V8 would
@@ -13,7 +13,7 @@ import { systemClock } from "../../db/adapters/index.ts";
 
 /** V8's own threshold for a full collection. */
 const V8_GROWTH_BYTES = 64 * 1024 * 1024;
-const YOUNG_GROWTH_BYTES = Number(process.env["YG"] ?? 8) * 1024 * 1024;
+const YOUNG_GROWTH_BYTES = 8 * 1024 * 1024;
 const FULL_CHECK_MS = 20;
 const YOUNG_CHECK_MS = 1;
 

@@ -10,8 +10,6 @@ const FLAGS = [
   // After a burst of requests, V8 would allocate their objects in the old space from then on, where they keep all their
   // referents alive.
   "--no-allocation-site-pretenuring",
-  // By default, a dead buffer counts as used memory until the next collection. See collect-buffers.ts.
-  "--no-concurrent-array-buffer-sweeping",
 ];
 
 /**
@@ -36,6 +34,8 @@ const EARLY_OPTIMIZATION = {
  * it, dead buffers stay longer, which a small container can't afford. Other versions of V8 may not know it.
  */
 const LARGE_VALUES = { flag: "--external-memory-accounted-in-global-limit", v8: "13.", memoryBytesMin: 2 * 1024 ** 3 };
+/** By default, a dead buffer counts as used memory until the next collection, which would mislead collect-buffers.ts. */
+const FREE_BUFFERS_AT_ONCE = "--no-concurrent-array-buffer-sweeping";
 
 /**
  * Sets the flags. Call it when the store has been read: until then, all that the heap holds is alive, and collections
@@ -45,7 +45,12 @@ export function configureV8(): void {
   for (const flag of FLAGS) setFlagsFromString(flag);
   if (EARLY_OPTIMIZATION.v8.test(process.versions.v8))
     for (const flag of EARLY_OPTIMIZATION.flags) setFlagsFromString(flag);
+  if (!canKeepDeadBuffers()) setFlagsFromString(FREE_BUFFERS_AT_ONCE);
+  else if (process.versions.v8.startsWith(LARGE_VALUES.v8)) setFlagsFromString(LARGE_VALUES.flag);
+}
+
+/** Whether the member has enough memory to leave its buffers to V8. With large puts, that is faster. */
+export function canKeepDeadBuffers(): boolean {
   const { memory, data, addressSpace } = processLimits();
-  const hasEnoughMemory = memory >= LARGE_VALUES.memoryBytesMin && !Number.isFinite(Math.min(data, addressSpace));
-  if (hasEnoughMemory && process.versions.v8.startsWith(LARGE_VALUES.v8)) setFlagsFromString(LARGE_VALUES.flag);
+  return memory >= LARGE_VALUES.memoryBytesMin && !Number.isFinite(Math.min(data, addressSpace));
 }
