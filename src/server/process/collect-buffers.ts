@@ -25,10 +25,9 @@ export const collectingClock: Clock = {
   ...systemClock,
   nextTurn(callback) {
     systemClock.nextTurn(callback);
-    const now = performance.now();
-    if (now < nextYoungCheckAt) return;
-    nextYoungCheckAt = now + YOUNG_CHECK_MS;
-    checkYoung?.();
+    if (checkYoung === undefined || performance.now() < nextYoungCheckAt) return;
+    checkYoung();
+    nextYoungCheckAt = performance.now() + YOUNG_CHECK_MS;
   },
 };
 
