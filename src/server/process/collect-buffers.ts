@@ -16,6 +16,8 @@ const V8_GROWTH_BYTES = 64 * 1024 * 1024;
 const YOUNG_GROWTH_BYTES = 8 * 1024 * 1024;
 const FULL_CHECK_MS = 20;
 const YOUNG_CHECK_MS = 1;
+/** On Bun and Deno, asking for a young collection costs as much as a full one. */
+const HAS_CHEAP_YOUNG_COLLECTIONS = process.versions["bun"] === undefined && process.versions["deno"] === undefined;
 
 let checkYoung: (() => void) | undefined;
 let nextYoungCheckAt = 0;
@@ -33,12 +35,13 @@ export const collectingClock: Clock = {
 
 /** Starts to collect young buffers early, and all garbage whenever buffers have grown by `growthBytes`. */
 export function collectBuffers(growthBytes: number): void {
+  const collectsOld = growthBytes < V8_GROWTH_BYTES;
+  if (!collectsOld && !HAS_CHEAP_YOUNG_COLLECTIONS) return;
   setFlagsFromString("--expose-gc");
-  const collect: NodeJS.GCFunction | undefined = runInNewContext("globalThis.gc");
+  const collect: NodeJS.GCFunction = runInNewContext("gc");
   setFlagsFromString("--no-expose-gc"); // cached code is valid only under the same flags
-  if (collect === undefined) return; // Bun and Deno ignore the flag
-  checkYoung = whenGrownBy(YOUNG_GROWTH_BYTES, () => collect({ type: "minor" }));
-  if (growthBytes < V8_GROWTH_BYTES) setInterval(whenGrownBy(growthBytes, collect), FULL_CHECK_MS).unref();
+  if (HAS_CHEAP_YOUNG_COLLECTIONS) checkYoung = whenGrownBy(YOUNG_GROWTH_BYTES, () => collect({ type: "minor" }));
+  if (collectsOld) setInterval(whenGrownBy(growthBytes, collect), FULL_CHECK_MS).unref();
 }
 
 /** Returns a function that calls `collect` if buffers have grown by `growthBytes` since the last collection. */

@@ -22,3 +22,19 @@ test("code is optimized early under this version of V8, but not under one that m
 test("a member in a container of 1 GiB frees dead buffers at once", () => {
   assert.ok(flagsUnder(process.versions.v8, 2 ** 30).includes("--no-concurrent-array-buffer-sweeping"));
 });
+
+test("on Bun and Deno, scheduling work never measures the heap", () => {
+  const measurementsOn = (runtime: string): string => {
+    const program = `const v8 = require("node:v8"), measure = v8.getHeapStatistics;
+      let count = 0;
+      v8.getHeapStatistics = () => (count++, measure());
+      process.versions.${runtime} ??= "1";
+      import("${import.meta.resolve("./collect-buffers.ts")}").then(({ collectBuffers, collectingClock }) => {
+        collectBuffers(Infinity);
+        count = 0;
+        collectingClock.nextTurn(() => process.stdout.write(String(count)));
+      });`;
+    return spawnSync(process.execPath, ["-e", program], { encoding: "utf8" }).stdout;
+  };
+  assert.deepEqual(["node", "bun", "deno"].map(measurementsOn), ["1", "0", "0"]);
+});
