@@ -25,6 +25,9 @@ export interface RangeSorter {
 /** The estimated memory of a value that is being sorted, besides its bytes. */
 const VALUE_OVERHEAD_BYTES = 200;
 
+/** A scan reads at most this much for each key of the range, because unrelated large values may not be cached. */
+const SCANNED_BYTES_PER_KEY = 1024;
+
 const FIELDS = { version: "version", create: "createRevision", mod: "main" } as const;
 
 /** Returns undefined for a range that is sorted by key, which is the order of the index. */
@@ -46,7 +49,7 @@ export function sorterFor(state: StoreState, request: RangeRequest, budget: Step
 
 /** Whether reading all of the store's records in their stored order is faster than looking up `count` of them. */
 export function isScanFaster({ buffer }: StoreState, count: number): boolean {
-  return buffer.keyRows * COST.scanRecord + (COST.perKilobyte * buffer.sizeBytes) / 1024 < count * COST.readRecord;
+  return buffer.keyRows * COST.scanRecord < count * COST.readRecord && buffer.sizeBytes < count * SCANNED_BYTES_PER_KEY;
 }
 
 /** Sorts a whole range by value, as of revision `at`, by scanning the store. Ignores the filters of the request. */
