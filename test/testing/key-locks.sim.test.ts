@@ -67,8 +67,8 @@ function issueNumbers(sim: Simulation, acquire: Acquire, isFenced: boolean): Pro
   });
 }
 
-async function assertFound(scenario: (sim: Simulation) => Promise<void>): Promise<void> {
-  const { done } = await failingSeeds({ name: "hand-made lock", scenario }, DEFAULT_SEEDS).next();
+async function assertFound(scenario: (sim: Simulation) => Promise<void>, seeds = DEFAULT_SEEDS): Promise<void> {
+  const { done } = await failingSeeds({ name: "hand-made lock", scenario }, seeds).next();
   assert.ok(!done, "no seed finds the bug");
 }
 
@@ -76,14 +76,17 @@ for (const [name, acquire] of Object.entries(ACQUISITIONS))
   test(`the default seeds find an unfenced write under a lock made with ${name}`, () =>
     assertFound((sim) => issueNumbers(sim, acquire, false)));
 
-test("the default seeds find a release that checks the owner and deletes in separate calls", () =>
-  assertFound((sim) =>
-    contend(sim, byUpdate(10), async (client, token) => {
-      await sleep(300);
-      if ((await client.getKey("lock"))?.text !== token) return;
-      const [deleted] = (await client.delete("lock", { prevKv: true })).prevKvs;
-      check(deleted === undefined || deleted.text === token, "the lock of another holder was released");
-    }),
+// About one seed in twenty finds this bug, so the default number often misses it.
+test("150 seeds find a release that checks the owner and deletes in separate calls", () =>
+  assertFound(
+    (sim) =>
+      contend(sim, byUpdate(10), async (client, token) => {
+        await sleep(300);
+        if ((await client.getKey("lock"))?.text !== token) return;
+        const [deleted] = (await client.delete("lock", { prevKv: true })).prevKvs;
+        check(deleted === undefined || deleted.text === token, "the lock of another holder was released");
+      }),
+    150,
   ));
 
 test("a fenced write under a hand-made lock passes the simulation", () =>
