@@ -9,8 +9,10 @@ import { MIB, PrivateVolume, withoutVolumes } from "../../support/private-volume
 import { CheckedMember } from "./checked-member.ts";
 import { onVolume } from "./on-volume.ts";
 
+const KEEP_HISTORY = "--auto-compaction-under-pressure=false";
+
 const start = (flags: readonly string[]): string => `
-  await using cluster = await Cluster.start({ product: "keelson", flags: ${JSON.stringify(flags)} });
+  await using cluster = await Cluster.start({ product: "keelson", flags: ${JSON.stringify([KEEP_HISTORY, ...flags])} });
   await using client = new Client({ endpoints: [cluster.endpoints], dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 });`;
 
 test("a compaction of scattered rows finishes on a disk that another program has just nearly filled", { skip }, () => {
@@ -35,7 +37,7 @@ test("a compaction of scattered rows finishes on a disk that another program has
 for (const leftMib of [0, 1, 2]) {
   test(`as root on ext4, a compaction finishes with ${leftMib} MiB free`, { skip: withoutVolumes }, async () => {
     await using volume = await PrivateVolume.create(1000);
-    await using member = await CheckedMember.start({ volume });
+    await using member = await CheckedMember.start({ volume, flags: [KEEP_HISTORY] });
     await member.write(9 * MIB, { valueBytes: 3000 });
     await member.deleteKeys("02468ace");
     await member.client.maintenance.defragment(); // waits until the store is on disk
@@ -52,7 +54,7 @@ for (const leftMib of [0, 1, 2]) {
 
 test("as root on ext4, the next log segment is preallocated with 19 MiB free", { skip: withoutVolumes }, async () => {
   await using volume = await PrivateVolume.create(1000);
-  await using member = await CheckedMember.start({ volume });
+  await using member = await CheckedMember.start({ volume, flags: [KEEP_HISTORY] });
   volume.fill(19 * MIB);
   // The next segment is due when half of the first one is used.
   for (let count = 0; count < 50; count++) {
@@ -64,7 +66,7 @@ test("as root on ext4, the next log segment is preallocated with 19 MiB free", {
 
 test("as root on ext4, a store that just fits is defragmented with 24 MiB free", { skip: withoutVolumes }, async () => {
   await using volume = await PrivateVolume.create(512);
-  await using member = await CheckedMember.start({ volume });
+  await using member = await CheckedMember.start({ volume, flags: [KEEP_HISTORY] });
   await member.write(16 * MIB, { valueBytes: 1000 });
   await member.client.maintenance.defragment(); // waits until the store is on disk
   volume.fill(24 * MIB);
