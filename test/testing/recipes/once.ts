@@ -7,6 +7,7 @@ import { APPS, breakQuorum, reporting, testInVirtualTime, testUnderRandomFaults,
 
 const JOBS = 5;
 const JOB_ERROR = new Error("the job failed");
+const NOT_RECORDED = /its lock was lost, so it is not recorded/;
 
 export function onceSimulations(): void {
   testUnderRandomFaults("skip runs a job at most once, and loses it only if a caller crashes", async (sim) => {
@@ -38,7 +39,7 @@ export function onceSimulations(): void {
         await sleep(500);
         assert.ok(signal.aborted || job.newest === revision, "two runs overlap, and the older one isn't aborted");
         if (Math.random() < 0.1) throw JOB_ERROR;
-        job.isFinished = true;
+        if (!signal.aborted) job.isFinished = true;
         return { signal, revision };
       };
       const result = await client.once(job.key, reporting(run), { ifInterrupted: "rerun", ttlSeconds: 3 });
@@ -70,7 +71,7 @@ export function onceSimulations(): void {
     ["skip", "crash", ["other: false", "runner: false"]],
     ["skip", "pause", ["other: false", "finishes, aborted: false", "runner: true"]],
     ["rerun", "crash", ["other: true after the TTL", "runner: false"]],
-    ["rerun", "pause", ["other: true after the TTL", "finishes, aborted: true", "runner: true"]],
+    ["rerun", "pause", ["other: true after the TTL", "finishes, aborted: true", "runner: not recorded"]],
   ] as const) {
     testInVirtualTime(`once in ${ifInterrupted} mode handles a ${kind} of the app that runs the job`, async (sim) => {
       const log: string[] = [];
@@ -82,7 +83,12 @@ export function onceSimulations(): void {
           await sleep(1000);
           log.push(`finishes, aborted: ${signal.aborted}`);
         };
-        note("runner", await client.once("k", job, { ifInterrupted }));
+        try {
+          note("runner", await client.once("k", job, { ifInterrupted }));
+        } catch (error) {
+          assert.match(String(error), NOT_RECORDED);
+          log.push("runner: not recorded");
+        }
       });
       await until(sim, () => hasStarted);
       sim.inflict({ kind, target: "runner", ms: 20_000 });
@@ -96,8 +102,8 @@ export function onceSimulations(): void {
 }
 
 /**
- * Each app makes the call for each job in turn, under faults. It repeats a call whose job has thrown, and starts over
- * after a crash.
+ * Each app makes the call for each job in turn, under faults. It repeats a call whose job has thrown or stopped early,
+ * and starts over after a crash.
  */
 async function runEverywhere<Job>(
   sim: Simulation,
@@ -121,7 +127,7 @@ async function runEverywhere<Job>(
 }
 
 function isJobError(error: unknown): true {
-  if (error !== JOB_ERROR) throw error;
+  if (error !== JOB_ERROR && !NOT_RECORDED.test(String(error))) throw error;
   return true;
 }
 
