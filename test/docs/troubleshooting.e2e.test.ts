@@ -85,7 +85,8 @@ describe("troubleshooting and upgrading", { skip: skipWithoutNamespaces(), concu
     const [a, b, c] = await site.cluster();
     await c.stop();
     await c.machine.run("mount -o remount,size=64m /var; cat /dev/zero >/var/filler || true");
-    c.start();
+    // With compaction under pressure, the member would first reclaim the unused part of its log.
+    c.start("keelson serve --config-file /etc/keelson/member.yaml --auto-compaction-under-pressure=false");
     await c.logs(section.next());
     assert.equal(await c.machine.run("keelson get data/1 --consistency s"), "data/1\none\n");
     await c.machine.run("rm /var/filler; mount -o remount,size=512m /var");

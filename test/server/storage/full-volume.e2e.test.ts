@@ -48,7 +48,7 @@ for (const valueBytes of VALUE_SIZES) {
     skip,
   }, async () => {
     await using volume = await PrivateVolume.create(128);
-    await using member = await CheckedMember.start({ volume });
+    await using member = await CheckedMember.start({ volume, flags: ["--auto-compaction-retention=0"] });
     member.process.reportsExit = false;
     await assert.rejects(member.write(UNTIL_FULL, overwrites));
     await member.process.logs("ENOSPC");
