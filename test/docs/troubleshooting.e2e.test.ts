@@ -60,7 +60,8 @@ describe("troubleshooting and upgrading", { skip: skipWithoutNamespaces(), concu
   procedure(["troubleshooting", 'Writes fail with "database space exceeded"'], async (section, site) => {
     const hosts = await site.configured();
     const [a] = hosts;
-    await startAll(hosts, "keelson serve --config-file /etc/keelson/member.yaml --quota-backend-bytes 3000000");
+    const flags = "--quota-backend-bytes 3000000 --auto-compaction-under-pressure=false";
+    await startAll(hosts, `keelson serve --config-file /etc/keelson/member.yaml ${flags}`);
     await putData(a);
     await a.machine.run("while head -c 1000000 /dev/zero | keelson put logs/$((n += 1)); do :; done");
     await a.member.prints("NOSPACE alarm: ");
