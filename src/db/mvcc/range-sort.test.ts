@@ -38,3 +38,20 @@ test("sorting by value gives the order of a stable sort, however many runs and m
   });
   fc.assert(property, { seed: 1, numRuns: 300 });
 });
+
+test("sorting by value scans a store that the range fills, but not one with large values elsewhere", (t) => {
+  const engine = new MemoryEngine();
+  const store = new Store(engine);
+  const put = (key: Buffer, bytes: number) =>
+    store.apply({ type: "put", request: { key, value: Buffer.alloc(bytes) } });
+  const scans = (): boolean => {
+    const range = t.mock.method(engine, "range");
+    store.range({ key: Buffer.of(1), rangeEnd: Buffer.of(2), sortTarget: "value", sortOrder: "ascend", limit: 10 });
+    range.mock.restore();
+    return range.mock.callCount() > 0;
+  };
+  for (let at = 0; at < 200; at++) put(Buffer.of(1, at), 10);
+  assert.equal(scans(), true);
+  put(Buffer.of(2), 500_000);
+  assert.equal(scans(), false);
+});
