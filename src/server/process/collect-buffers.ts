@@ -16,7 +16,7 @@ const V8_GROWTH_BYTES = 64 * 1024 * 1024;
 const YOUNG_GROWTH_BYTES = 8 * 1024 * 1024;
 const FULL_CHECK_MS = 20;
 const YOUNG_CHECK_MS = 1;
-/** On Bun and Deno, asking for a young collection costs as much as a full one. */
+/** On Bun and Deno, a young collection takes tens of milliseconds beside a large heap. On Node, it takes about one. */
 const HAS_CHEAP_YOUNG_COLLECTIONS = process.versions["bun"] === undefined && process.versions["deno"] === undefined;
 
 let checkYoung: (() => void) | undefined;
