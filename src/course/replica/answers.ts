@@ -7,13 +7,13 @@
 // again. If B is cut off, C can't know whether put 7 was answered. The put is "in doubt" until B is back; meanwhile
 // only requests for its key wait.
 import type { CourseAddress } from "../protocol.ts";
-import type { PutCommand } from "./store.ts";
+import type { Command } from "./store.ts";
 
 /** A committed put and its place in the log. */
-export interface AppliedPut {
+export interface AppliedCommand {
   readonly index: number;
   readonly term: number;
-  readonly command: PutCommand;
+  readonly command: Command;
 }
 
 /** Every put up to the log index `through` has been answered, except perhaps those at the indexes in `doubtful`. */
@@ -35,7 +35,7 @@ export class Answers {
   #answered: Answered;
   #confirmed: Answered;
   /** Applied puts that are not known to be answered, in log order. */
-  #open: AppliedPut[] = [];
+  #open: AppliedCommand[] = [];
   #term = 0;
   #termBeganAt = 0;
   /** The replicas that have reported what they know since the current term began. */
@@ -111,7 +111,7 @@ export class Answers {
   }
 
   /** Records an applied put as open, unless it is already known to be answered. */
-  applied(put: AppliedPut): void {
+  applied(put: AppliedCommand): void {
     if (!covers(this.#answered, put.index)) this.#open.push(put);
   }
 
@@ -121,12 +121,12 @@ export class Answers {
    * `doubtMs` has passed. Newer puts of the same keys wait too, because a client assumes that the put answered last
    * holds the latest value.
    */
-  takeDue(through: number, now: number): PutCommand[] {
+  takeDue(through: number, now: number): Command[] {
     const inDoubt = !this.#haveAllReported() && now - this.#termBeganAt < this.#doubtMs;
     const heldKeys = new Set(
       this.#open.filter(({ term }) => inDoubt && term < this.#term).map(({ command }) => command.key),
     );
-    const isDue = ({ index, command }: AppliedPut) => index <= through && !heldKeys.has(command.key);
+    const isDue = ({ index, command }: AppliedCommand) => index <= through && !heldKeys.has(command.key);
     const due = this.#open.filter(isDue).map(({ command }) => command);
     this.#open = this.#open.filter((put) => !isDue(put));
     const doubtful = this.#open.map(({ index }) => index).filter((index) => index <= through);

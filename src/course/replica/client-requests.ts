@@ -1,6 +1,6 @@
 // The handler of clients' gets and puts. Every request waits in a queue until one of three things happens:
 //
-// - The leader serves it. It reads a get's value from the store, and proposes a put to Raft. put-responses.ts responds
+// - The leader serves it. It reads a get's value from the store, and proposes a put to Raft. responses.ts responds
 //   to the put once it is committed.
 // - A follower hears from the leader, and redirects the client to it.
 // - No leader is found in time, and the client is redirected to a replica that may know one.
@@ -8,8 +8,8 @@ import type { RaftNode } from "../../raft/index.ts";
 import type { CourseAddress, GetDatagram, JsonObject, PutDatagram, RequestDatagram } from "../protocol.ts";
 import type { Leadership } from "./leadership.ts";
 import type { Outbox } from "./outbox.ts";
-import type { PutResponses } from "./put-responses.ts";
-import { type CourseStore, encodePutCommand } from "./store.ts";
+import type { Responses } from "./responses.ts";
+import { type CourseStore, encodeCommand } from "./store.ts";
 import type { Timeouts } from "./timeouts.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
 
@@ -25,7 +25,7 @@ export class ClientRequests {
   readonly #node: Pick<RaftNode, "propose">;
   readonly #store: Pick<CourseStore, "get" | "hasApplied">;
   readonly #leadership: Leadership;
-  readonly #responses: PutResponses;
+  readonly #responses: Responses;
   readonly #outbox: Outbox;
   readonly #timeouts: Timeouts;
   readonly #log: (event: string) => void;
@@ -38,7 +38,7 @@ export class ClientRequests {
     node: RaftNode;
     store: CourseStore;
     leadership: Leadership;
-    responses: PutResponses;
+    responses: Responses;
     outbox: Outbox;
     timeouts: Timeouts;
     log: (event: string) => void;
@@ -133,7 +133,7 @@ export class ClientRequests {
     const { src: client, MID, key, value } = request;
     const wasWaiting = this.#waiting.remove(MID);
     if (!wasWaiting) return; // it was served or redirected during the confirmation
-    const result = this.#node.propose(encodePutCommand({ client, MID, key, value }), now);
+    const result = this.#node.propose(encodeCommand({ client, MID, key, value }), now);
     if (result.accepted) this.#responses.proposed({ index: result.index, term: result.term, at: now, request });
     else this.#outbox.respond(client, { type: "fail", MID });
   }

@@ -9,7 +9,7 @@
 // 2. `#execute` sends the new entry to the followers, and persists it.
 // 3. `receive` passes the followers' responses to Raft, which commits the entry once a majority has it.
 // 4. `#apply` writes the value to the map in store.ts.
-// 5. put-responses.ts responds to the client.
+// 5. responses.ts responds to the client.
 import { type Entry, type HardState, membershipOf, RaftNode, type Ready } from "../../raft/index.ts";
 import type { CourseAddress, JsonObject, RequestDatagram } from "../protocol.ts";
 import { type Answered, Answers } from "./answers.ts";
@@ -20,10 +20,10 @@ import { Notices } from "./notices.ts";
 import { Outbox } from "./outbox.ts";
 import { type CoursePeerMessage, decodePeerMessage, type Outgoing } from "./peer-messages.ts";
 import { Peers } from "./peers.ts";
-import { PutResponses } from "./put-responses.ts";
+import { Responses } from "./responses.ts";
 import { RoundTrip } from "./round-trip.ts";
 import { courseSettings, type ReplicaSettings } from "./settings.ts";
-import { CourseStore, decodePutCommand } from "./store.ts";
+import { CourseStore, decodeCommand } from "./store.ts";
 import { Timeouts } from "./timeouts.ts";
 
 /**
@@ -66,7 +66,7 @@ export class CourseReplica {
   readonly #outbox: Outbox;
   readonly #leadership: Leadership;
   readonly #elections: Elections;
-  readonly #responses: PutResponses;
+  readonly #responses: Responses;
   readonly #requests: ClientRequests;
   readonly #persist: (changes: DurableState) => void;
 
@@ -83,7 +83,7 @@ export class CourseReplica {
     const outbox = new Outbox({ id, node, answers, log });
     const leadership = new Leadership(node, timeouts);
     const notices = new Notices({ node, peers, outbox, settings, timeouts });
-    const responses = new PutResponses({ node, answers, leadership, notices, outbox, settings });
+    const responses = new Responses({ node, answers, leadership, notices, outbox, settings });
 
     this.#node = node;
     this.#peers = peers;
@@ -207,7 +207,7 @@ export class CourseReplica {
       this.#serveOrFindLeader(request, now);
     }
     if (entry.type !== "command") return;
-    const command = decodePutCommand(entry.command);
+    const command = decodeCommand(entry.command);
     const isNew = this.#store.put(command);
     if (isNew) this.#responses.applied({ index: entry.index, term: entry.term, command });
   }

@@ -11,7 +11,7 @@ import {
   encodeEntry,
   encodePeerMessage,
 } from "./peer-messages.ts";
-import { encodePutCommand } from "./store.ts";
+import { encodeCommand } from "./store.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20260718);
 
@@ -20,7 +20,7 @@ const count = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const plain = { noNullPrototype: true };
 const text = fc.string({ unit: "binary" });
 const place = { index: count, term: count };
-const command = fc.record({ client: text, MID: text, key: text, value: text }, plain).map(encodePutCommand);
+const command = fc.record({ client: text, MID: text, key: text, value: text }, plain).map(encodeCommand);
 const entry: fc.Arbitrary<Entry> = fc.oneof(
   fc.record({ ...place, type: fc.constant("no-op" as const) }, plain),
   fc.record({ ...place, type: fc.constant("command" as const), command }, plain),
@@ -82,7 +82,7 @@ test("decodePeerMessage rejects an unknown type even if the checksum is valid", 
 test("encodeEntry stores a put's strings without extra escaping", () => {
   const value = '"\\\u4e2d\u{1F600}'.repeat(100);
   const put = { client: "0015", MID: "M", key: "K", value };
-  const encoded = encodeEntry({ index: 4, term: 2, type: "command", command: encodePutCommand(put) });
+  const encoded = encodeEntry({ index: 4, term: 2, type: "command", command: encodeCommand(put) });
   assert.deepEqual(encoded, [4, 2, ["0015", "M", "K", value]]);
 });
 

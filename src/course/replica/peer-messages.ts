@@ -4,7 +4,7 @@ import type { JsonValue } from "../../lab/trace/index.ts";
 import type { Entry, Message } from "../../raft/index.ts";
 import { type CourseAddress, isAddress, type JsonObject } from "../protocol.ts";
 import type { AnsweredReport } from "./answers.ts";
-import { decodePutCommand, encodePutCommand } from "./store.ts";
+import { decodeCommand, encodeCommand } from "./store.ts";
 
 /** A datagram to send: the course's envelope and whatever belongs to its type. */
 export type Outgoing = JsonObject & { src: CourseAddress; dst: CourseAddress; leader: CourseAddress; type: string };
@@ -77,7 +77,7 @@ function decodeReport(value: unknown): AnsweredReport | undefined {
 export function encodeEntry(entry: Entry): JsonValue {
   const { index, term } = entry;
   if (entry.type !== "command") return [index, term];
-  const { client, MID, key, value } = decodePutCommand(entry.command);
+  const { client, MID, key, value } = decodeCommand(entry.command);
   return [index, term, [client, MID, key, value]];
 }
 
@@ -89,7 +89,7 @@ export function decodeEntry(encoded: unknown): Entry | undefined {
   if (put === undefined) return { index, term, type: "no-op" };
   if (!Array.isArray(put) || put.length !== 4 || !put.every((part) => typeof part === "string")) return undefined;
   const [client, MID, key, value] = put as [string, string, string, string];
-  return { index, term, type: "command", command: encodePutCommand({ client, MID, key, value }) };
+  return { index, term, type: "command", command: encodeCommand({ client, MID, key, value }) };
 }
 
 /**

@@ -7,7 +7,7 @@ import { temporaryDirectory } from "../../../test/support/temporary-directory.ts
 import type { Entry } from "../../raft/index.ts";
 import type { DurableState } from "./course-replica.ts";
 import { StateFile, StateFileError } from "./state-file.ts";
-import { encodePutCommand } from "./store.ts";
+import { encodeCommand } from "./store.ts";
 
 const root = temporaryDirectory();
 
@@ -54,7 +54,7 @@ test("StateFile reads a version 1 file and upgrades it", () => {
       "",
     ].join("\n"),
   );
-  const put = encodePutCommand({ client: "0015", MID: "M", key: "K", value: "\u4e2d" });
+  const put = encodeCommand({ client: "0015", MID: "M", key: "K", value: "\u4e2d" });
   const state = {
     entries: [noOp(1, 1), { index: 2, term: 1, type: "command", command: put }],
     hardState: { currentTerm: 1, votedFor: "0002", commitIndex: 0 },
@@ -157,5 +157,5 @@ function noOp(index: number, term: number): Entry {
 
 function command(index: number, term: number): Entry {
   const put = { client: "0015", MID: `${index}`, key: '"\\', value: "\u4e2d\n" };
-  return { index, term, type: "command", command: encodePutCommand(put) };
+  return { index, term, type: "command", command: encodeCommand(put) };
 }

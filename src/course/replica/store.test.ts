@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { CourseStore, decodePutCommand, encodePutCommand, type PutCommand } from "./store.ts";
+import { type Command, CourseStore, decodeCommand, encodeCommand } from "./store.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20260718);
 
@@ -25,11 +25,11 @@ test("a put command with arbitrary characters round-trips through its encoding",
   const text = fc.string({ unit: "binary" });
   const command = fc.record({ client: text, MID: text, key: text, value: text }, { noNullPrototype: true });
   fc.assert(
-    fc.property(command, (sent) => assert.deepEqual(decodePutCommand(encodePutCommand(sent)), sent)),
+    fc.property(command, (sent) => assert.deepEqual(decodeCommand(encodeCommand(sent)), sent)),
     { seed },
   );
 });
 
-function put(key: string, value: string): PutCommand {
+function put(key: string, value: string): Command {
   return { client: "0015", MID: `${key}=${value}`, key, value };
 }

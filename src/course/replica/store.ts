@@ -7,7 +7,7 @@ const decoder = new TextDecoder();
  * The log command for a client's put. It includes the client and the request id (MID), so that a new leader can respond
  * if the original leader crashes.
  */
-export interface PutCommand {
+export interface Command {
   readonly client: string;
   readonly MID: string;
   readonly key: string;
@@ -15,12 +15,12 @@ export interface PutCommand {
 }
 
 /** The command as the log keeps it: the JSON of [client, MID, key, value]. */
-export function encodePutCommand({ client, MID, key, value }: PutCommand): Uint8Array {
+export function encodeCommand({ client, MID, key, value }: Command): Uint8Array {
   return encoder.encode(JSON.stringify([client, MID, key, value]));
 }
 
-/** The inverse of encodePutCommand. It doesn't validate, because commands come from this program's own log. */
-export function decodePutCommand(command: Uint8Array): PutCommand {
+/** The inverse of encodeCommand. It doesn't validate, because commands come from this program's own log. */
+export function decodeCommand(command: Uint8Array): Command {
   const [client, MID, key, value] = JSON.parse(decoder.decode(command)) as [string, string, string, string];
   return { client, MID, key, value };
 }
@@ -36,7 +36,7 @@ export class CourseStore {
   }
 
   /** Applies a put and returns true. Returns false without a change if a put with this MID was applied before. */
-  put({ MID, key, value }: PutCommand): boolean {
+  put({ MID, key, value }: Command): boolean {
     if (this.#applied.has(MID)) return false;
     this.#applied.add(MID);
     this.#values.set(key, value);

@@ -11,7 +11,7 @@ export interface Proposal {
   readonly request: RequestDatagram;
 }
 
-export class ProposedPuts {
+export class Proposals {
   #pending: Proposal[] = [];
 
   add(proposal: Proposal): void {

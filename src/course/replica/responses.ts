@@ -3,15 +3,15 @@
 // answered. Whichever replica leads responds to the open puts, including those that an earlier leader proposed.
 import type { Entry, RaftNode } from "../../raft/index.ts";
 import type { CourseAddress, RequestDatagram } from "../protocol.ts";
-import type { Answered, AnsweredReport, Answers, AppliedPut } from "./answers.ts";
+import type { Answered, AnsweredReport, Answers, AppliedCommand } from "./answers.ts";
 import type { Leadership } from "./leadership.ts";
 import type { Notices } from "./notices.ts";
 import type { Outbox } from "./outbox.ts";
-import { type Proposal, ProposedPuts } from "./proposed-puts.ts";
+import { type Proposal, Proposals } from "./proposals.ts";
 import type { ReplicaSettings } from "./settings.ts";
 
 /** Responds to applied puts, and keeps the record of those responses up to date. */
-export class PutResponses {
+export class Responses {
   readonly #node: Pick<RaftNode, "term" | "leader">;
   readonly #answers: Answers;
   readonly #leadership: Leadership;
@@ -19,7 +19,7 @@ export class PutResponses {
   readonly #outbox: Outbox;
   readonly #tickMs: number;
 
-  readonly #proposals = new ProposedPuts();
+  readonly #proposals = new Proposals();
   /** The record at an earlier tick. A tick later, its responses have been sent. */
   #sending: { readonly answered: Answered; readonly at: number } | undefined;
   /** The record as it was last persisted. */
@@ -70,7 +70,7 @@ export class PutResponses {
   }
 
   /** Records a put that the store has applied. */
-  applied(put: AppliedPut): void {
+  applied(put: AppliedCommand): void {
     this.#answers.applied(put);
   }
 
