@@ -65,6 +65,16 @@ describe("a job under a lock", { concurrency: 3 }, () => {
     assert.equal(await lock.ended(), 143);
   });
 
+  test("a signal that arrives just after the shell's exit still stops the shell's children", LINUX_ONLY, async () => {
+    // The child waits until keelson has reaped the shell, and only then sends the signal.
+    const child = "while [ -e /proc/$$ ]; do :; done; kill $PPID; exec sleep 600";
+    const lock = start(job("late", `(${child}) >/dev/null 2>&1 & echo $!`));
+    assert.equal(await lock.ended(), 0);
+    const survivor = (await listProcesses()).find(({ pid }) => pid === Number(lock.stdout));
+    if (survivor !== undefined) process.kill(survivor.pid);
+    assert.equal(survivor, undefined);
+  });
+
   test("a trap's cleanup finishes, and a process that the trap leaves behind is stopped", async () => {
     const trap = "trap 'sleep 600 & sleep 1 && echo cleaned; exit 9' TERM";
     const lock = start(job("trap", `${trap}; sleep 600 & echo started; wait`));

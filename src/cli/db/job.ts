@@ -7,8 +7,9 @@
 // Ctrl-C signals the whole group, so the shell may be gone before we look. On Linux, its children are still
 // recognized: they are in our process group, and have inherited the lock's environment variables.
 import type { ChildProcess } from "node:child_process";
-import { setTimeout as delay, setImmediate as nextIteration } from "node:timers/promises";
+import { setTimeout as delay } from "node:timers/promises";
 import { isSystemError, messageOf } from "../../base/index.ts";
+import { within } from "../../client/internal/index.ts";
 import { writeStderr } from "../../platform/terminal/index.ts";
 import { hasEnvironment, listProcesses, type ProcessEntry } from "./process-table.ts";
 import { startProgram } from "./run-program.ts";
@@ -16,6 +17,11 @@ import { TERMINATING_SIGNALS, whenAborted } from "./session.ts";
 import { formatDuration } from "./units.ts";
 
 const POLL_INTERVAL_MS = 50;
+/**
+ * A Ctrl-C may reach the event loop after the exit that it caused, because different threads can receive SIGINT and
+ * SIGCHLD. So if the program leaves processes behind, we wait this long for a signal before we treat them as daemons.
+ */
+const LATE_SIGNAL_MS = 500;
 
 type Environment = Readonly<Record<string, string>>;
 
@@ -46,7 +52,9 @@ export async function runJob(program: readonly string[], options: JobOptions): P
   try {
     const { child, exited } = startProgram(program, environment);
     await Promise.race([exited, whenAborted(signal)]);
-    await nextIteration(); // the program's exit may be reported just before the Ctrl-C that caused it
+    if (!signal.aborted && (await hasLeftProcesses(child, environment))) {
+      await within(undefined, { timeMs: performance.now() + LATE_SIGNAL_MS, signals: [signal] });
+    }
     if (signal.aborted) {
       for await (const processes of terminate(child, options)) remaining = processes;
     }
@@ -123,6 +131,13 @@ function reportOverdue(
 
 function formatPids(processes: readonly ProcessEntry[]): string {
   return processes.map(({ pid }) => pid).join(" ");
+}
+
+/** Whether the exited program has left processes behind. Only Linux can recognize them. */
+async function hasLeftProcesses(child: ChildProcess, environment: Environment): Promise<boolean> {
+  if (process.platform !== "linux") return false;
+  const processes = await findProcesses(child, environment, []).catch(() => []);
+  return processes.length > 0;
 }
 
 /** The job's running processes. `known` is the previous result. */
