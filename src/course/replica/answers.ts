@@ -1,22 +1,24 @@
-// Tracks which puts have been answered, that is, acknowledged to their client. The course's simulator counts a second
-// response as an error. If the response is missing, it counts later gets of that value as wrong. So when a leader dies,
-// its successor has to know which puts were answered.
+// Tracks which commands of the log have been answered. The course's simulator counts a second response as an error. If
+// the response to a put is missing, it counts later gets of that value as wrong. So when a leader dies, its successor
+// has to know which commands were answered.
 //
 // The leader answers a put when it has applied it, and notifies one follower. Say A answers put 7, notifies B, and
 // crashes; C is elected. In the new term every replica reports what it knows: B reports put 7, so C does not answer it
 // again. If B is cut off, C can't know whether put 7 was answered. The put is "in doubt" until B is back; meanwhile
-// only requests for its key wait.
+// only requests for its key wait. A get in the log is treated in the same way.
 import type { CourseAddress } from "../protocol.ts";
 import type { Command } from "./store.ts";
 
-/** A committed put and its place in the log. */
+/** A committed command and its place in the log. */
 export interface AppliedCommand {
   readonly index: number;
   readonly term: number;
   readonly command: Command;
+  /** The result of a get: the key's value at this place in the log. Undefined for a put. */
+  readonly result: string | undefined;
 }
 
-/** Every put up to the log index `through` has been answered, except perhaps those at the indexes in `doubtful`. */
+/** Every command up to the log index `through` has been answered, except perhaps those at the indexes in `doubtful`. */
 export interface Answered {
   readonly through: number;
   readonly doubtful: readonly number[];
@@ -27,14 +29,14 @@ export interface AnsweredReport extends Answered {
   readonly term: number;
 }
 
-/** One replica's knowledge of answered puts. A put is "open" if it is applied, but not known to be answered. */
+/** One replica's knowledge of answered commands. A command is "open" if it is applied, but not known to be answered. */
 export class Answers {
   readonly #others: readonly CourseAddress[];
-  /** How long after the start of a term the leader waits for missing reports before it answers puts in doubt. */
+  /** How long after the start of a term the leader waits for missing reports before it answers those in doubt. */
   readonly #doubtMs: number;
   #answered: Answered;
   #confirmed: Answered;
-  /** Applied puts that are not known to be answered, in log order. */
+  /** Applied commands that are not known to be answered, in log order. */
   #open: AppliedCommand[] = [];
   #term = 0;
   #termBeganAt = 0;
@@ -69,8 +71,8 @@ export class Answers {
 
   /**
    * The part of the record that other replicas or `confirmSent` have confirmed. Only this part may be persisted. A leader
-   * marks a put as answered before the response has left its process. If it crashed in between and remembered the mark,
-   * the put would never be answered. It is a new object after each change.
+   * marks a command as answered before the response has left its process. If it crashed in between and remembered the mark,
+   * the command would never be answered. It is a new object after each change.
    */
   get confirmed(): Answered {
     return this.#confirmed;
@@ -81,14 +83,14 @@ export class Answers {
     this.#confirmed = merge(this.#confirmed, sent);
   }
 
-  /** Whether an applied put may be unanswered. */
+  /** Whether an applied command may be unanswered. */
   get hasOpen(): boolean {
     return this.#open.length > 0;
   }
 
   /** Whether a put of this key is open. A get must not return its value before the put is answered. */
-  isOpen(key: string): boolean {
-    return this.#open.some(({ command }) => command.key === key);
+  hasOpenPut(key: string): boolean {
+    return this.#open.some(({ command }) => command.key === key && command.value !== undefined);
   }
 
   /** Updates the replica's term and leader. In a new term, all replicas must report again. */
@@ -110,25 +112,25 @@ export class Answers {
     this.#open = this.#open.filter(({ index }) => !covers(this.#answered, index));
   }
 
-  /** Records an applied put as open, unless it is already known to be answered. */
-  applied(put: AppliedCommand): void {
-    if (!covers(this.#answered, put.index)) this.#open.push(put);
+  /** Records an applied command as open, unless it is already known to be answered. */
+  applied(command: AppliedCommand): void {
+    if (!covers(this.#answered, command.index)) this.#open.push(command);
   }
 
   /**
-   * Returns the puts up to index `through` that the leader must answer now, in log order, and marks them as answered.
-   * The leader must have applied that index. Puts of earlier terms stay open until all replicas have reported, or
-   * `doubtMs` has passed. Newer puts of the same keys wait too, because a client assumes that the put answered last
-   * holds the latest value.
+   * Returns the commands up to index `through` that the leader must answer now, in log order, and marks them as
+   * answered. The leader must have applied that index. Commands of earlier terms stay open until all replicas have
+   * reported, or `doubtMs` has passed. Newer commands for the same keys wait too, because a client assumes that the put
+   * answered last holds the latest value.
    */
-  takeDue(through: number, now: number): Command[] {
+  takeDue(through: number, now: number): AppliedCommand[] {
     const inDoubt = !this.#haveAllReported() && now - this.#termBeganAt < this.#doubtMs;
     const heldKeys = new Set(
       this.#open.filter(({ term }) => inDoubt && term < this.#term).map(({ command }) => command.key),
     );
     const isDue = ({ index, command }: AppliedCommand) => index <= through && !heldKeys.has(command.key);
-    const due = this.#open.filter(isDue).map(({ command }) => command);
-    this.#open = this.#open.filter((put) => !isDue(put));
+    const due = this.#open.filter(isDue);
+    this.#open = this.#open.filter((open) => !isDue(open));
     const doubtful = this.#open.map(({ index }) => index).filter((index) => index <= through);
     this.#answered = merge(this.#answered, { through, doubtful });
     return due;
@@ -143,7 +145,7 @@ function covers({ through, doubtful }: Answered, index: number): boolean {
   return index <= through && !doubtful.includes(index);
 }
 
-/** The union of two records: a put is answered if either one has it. Returns `one` itself if `other` adds nothing. */
+/** The union of two records: a command is answered if either one has it. Returns `one` itself if `other` adds nothing. */
 function merge(one: Answered, other: Answered): Answered {
   const isOpen = (index: number) => !covers(one, index) && !covers(other, index);
   const doubtful = [...new Set([...one.doubtful, ...other.doubtful])].filter(isOpen);

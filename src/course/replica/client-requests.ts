@@ -1,11 +1,11 @@
 // The handler of clients' gets and puts. Every request waits in a queue until one of three things happens:
 //
-// - The leader serves it. It reads a get's value from the store, and proposes a put to Raft. responses.ts responds
-//   to the put once it is committed.
+// - The leader serves it. While its lease is valid, it reads a get's value from the store. It proposes every other
+//   request to Raft, and responses.ts responds once that entry is committed.
 // - A follower hears from the leader, and redirects the client to it.
 // - No leader is found in time, and the client is redirected to a replica that may know one.
 import type { RaftNode } from "../../raft/index.ts";
-import type { CourseAddress, GetDatagram, JsonObject, PutDatagram, RequestDatagram } from "../protocol.ts";
+import type { CourseAddress, JsonObject, RequestDatagram } from "../protocol.ts";
 import type { Leadership } from "./leadership.ts";
 import type { Outbox } from "./outbox.ts";
 import type { Responses } from "./responses.ts";
@@ -67,38 +67,35 @@ export class ClientRequests {
     return true;
   }
 
-  /** Queues a put again, because its log entry was overwritten. */
+  /** Queues a request again, because its log entry was overwritten. */
   addAgain(request: RequestDatagram, now: number): void {
     this.#waiting.addAgain(request, now);
   }
 
   /**
-   * Serves a queued request as the leader. A get always waits for a confirmation of leadership. A put waits only if the
-   * leader may be cut off, because a put can't be redirected once it is in the log.
+   * Serves a queued request as the leader. A leader that may be cut off first confirms that it still leads, because a
+   * request can't be redirected once it is in the log.
    */
   serve(request: RequestDatagram, now: number): void {
-    const { type, MID } = request;
-    if (type === "put" && this.#leadership.isInTouch(now)) return this.#put(request, now);
+    const { MID } = request;
+    if (this.#leadership.isInTouch(now)) return this.#execute(request, now);
     if (this.#confirming.has(MID)) return;
     this.#confirming.add(MID);
     this.#leadership.confirm(now, (later) => {
       this.#confirming.delete(MID);
-      if (type === "get") this.#get(request, later);
-      else this.#put(request, later);
+      this.#execute(request, later);
     });
   }
 
-  /** Serves all queued requests as a new leader. Confirmations that an earlier term awaited will never arrive. */
+  /** Serves all queued requests as the leader. */
   serveAll(now: number): void {
-    this.#confirming.clear();
     for (const request of this.#waiting.list()) this.serve(request, now);
   }
 
-  /** Serves the queued requests as the leader, except for the gets that are still held. */
-  serveUnlessHeld(now: number): void {
-    for (const request of this.#waiting.list()) {
-      if (!this.#isHeld(request)) this.serve(request, now);
-    }
+  /** Serves all queued requests as a new leader. Confirmations that an earlier term awaited will never arrive. */
+  beginTerm(now: number): void {
+    this.#confirming.clear();
+    this.serveAll(now);
   }
 
   /** Redirects all queued requests to a leader that has just been heard. */
@@ -116,30 +113,29 @@ export class ClientRequests {
     for (const request of overdue) this.#outbox.redirect(request, mostSilent);
   }
 
-  /** Responds to a get. Leadership is confirmed, so the store holds all that was committed when the get arrived. */
-  #get(request: GetDatagram, now: number): void {
-    const { src: client, MID, key } = request;
-    // The confirmation may have waited in the socket of a paused process. The get would still be linearizable, but the
-    // course expects the value of the put that was answered last, perhaps by a successor.
-    if (!this.#leadership.isInTouch(now)) return this.serve(request, now);
-    if (this.#isHeld(request)) return; // it stays queued, and a tick retries it
+  /**
+   * Responds to a get directly only under the lease, and appends every other request to the log.
+   *
+   * A read index would make the get linearizable, but the course requires more: the value must still be the latest when
+   * the response arrives. Say leader A confirms a get, the confirmation is delayed, and successor B acknowledges a newer
+   * put. A's response would be outdated. If the get is in the log instead, B responds to it before the newer put, and a
+   * late response from A is only a duplicate.
+   */
+  #execute(request: RequestDatagram, now: number): void {
+    const { src: client, type, MID, key } = request;
     const wasWaiting = this.#waiting.remove(MID);
     if (!wasWaiting) return; // it was served or redirected during the confirmation
-    this.#outbox.respond(client, { type: "ok", MID, value: this.#store.get(key) });
+    const isDirect = type === "get" && this.#leadership.mayRead(now) && !this.#responses.hasOpenPut(key);
+    if (isDirect) this.#outbox.respond(client, { type: "ok", MID, value: this.#store.get(key) });
+    else this.#propose(request, now);
   }
 
-  /** Appends a put to the log. Raft rejects it if it is too large for a datagram. */
-  #put(request: PutDatagram, now: number): void {
-    const { src: client, MID, key, value } = request;
-    const wasWaiting = this.#waiting.remove(MID);
-    if (!wasWaiting) return; // it was served or redirected during the confirmation
+  /** Appends a request to the log. Raft rejects it if it is too large for a datagram. */
+  #propose(request: RequestDatagram, now: number): void {
+    const { src: client, MID, key } = request;
+    const value = request.type === "put" ? request.value : undefined;
     const result = this.#node.propose(encodeCommand({ client, MID, key, value }), now);
     if (result.accepted) this.#responses.proposed({ index: result.index, term: result.term, at: now, request });
     else this.#outbox.respond(client, { type: "fail", MID });
-  }
-
-  /** Whether this is a get that must wait, because it would return the value of a put that is still unanswered. */
-  #isHeld({ type, key }: RequestDatagram): boolean {
-    return type === "get" && this.#responses.isOpen(key);
   }
 }

@@ -118,7 +118,7 @@ export class CourseReplica {
     this.#elections.tick(now, { clientsWait: this.#requests.areWaiting });
     if (this.#leadership.isInTouch(now)) {
       this.#responses.respondThrough(this.#node.lastApplied, now);
-      this.#requests.serveUnlessHeld(now);
+      this.#requests.serveAll(now);
     } else {
       this.#requests.redirectOverdue(this.#peers.mostSilent, now);
     }
@@ -172,14 +172,14 @@ export class CourseReplica {
     }
   }
 
-  /** A new leader serves the clients that wait. Their puts travel with its first append. */
+  /** A new leader serves the clients that wait. Their requests travel with its first append. */
   #beginToLead(now: number): void {
     this.#leadership.begin(now);
     this.#elections.won(now);
-    this.#requests.serveAll(now);
+    this.#requests.beginTerm(now);
   }
 
-  /** Executes all pending Readys, and persists the record of answered puts if it has changed. */
+  /** Executes all pending Readys, and persists the record of answered commands if it has changed. */
   #processReadys(now: number): void {
     while (this.#node.hasReady()) this.#execute(this.#node.ready(), now);
     const answered = this.#responses.takeUnpersisted();
@@ -201,14 +201,16 @@ export class CourseReplica {
   }
 
   #apply(entry: Entry, now: number): void {
-    // A put whose entry was replaced by another leader's was never applied, so its request can be served again.
+    // A request whose entry was replaced by another leader's was never applied, so it can be served again.
     for (const request of this.#responses.takeOverwritten(entry, now)) {
       this.#requests.addAgain(request, now);
       this.#serveOrFindLeader(request, now);
     }
     if (entry.type !== "command") return;
     const command = decodeCommand(entry.command);
-    const isNew = this.#store.put(command);
-    if (isNew) this.#responses.applied({ index: entry.index, term: entry.term, command });
+    const isNew = this.#store.apply(command);
+    if (!isNew) return;
+    const result = command.value === undefined ? this.#store.get(command.key) : undefined;
+    this.#responses.applied({ index: entry.index, term: entry.term, command, result });
   }
 }

@@ -1,21 +1,24 @@
 // Whether the leader still leads. Another leader could have been elected during a partition or a pause, so a leader
-// checks before it responds to a client. There are two checks:
+// checks before it responds to a client. There are three checks:
 //
-// - `confirm` is a proof. It requests a read index (§8), which Raft grants once a majority has responded, or at once
-//   if a majority has responded recently (a lease).
+// - `mayRead` proves that it leads now, because a majority has responded recently (a lease). Only this check permits a
+//   get that bypasses the log.
+// - `confirm` proves that it led when it asked. It requests a read index (§8), which a majority must grant.
 // - `isInTouch` is an estimate that needs no message. It also works on a slow network, where every lease has expired by
-//   the time that the responses arrive.
+//   the time that the responses arrive. If it errs, a request waits or is answered twice, but no value is wrong.
 import type { RaftNode } from "../../raft/index.ts";
 import type { Timeouts } from "./timeouts.ts";
 
 /** This replica's latest term as the leader, and its pending read indexes. */
 export class Leadership {
-  readonly #node: Pick<RaftNode, "role" | "term" | "ledAt" | "readIndex">;
+  readonly #node: RaftNode;
   readonly #timeouts: Timeouts;
 
   /** The last term in which this replica led. */
   #term = 0;
   #electedAt = Number.NEGATIVE_INFINITY;
+  /** The index of the no-op that began that term. */
+  #firstIndex = 0;
   /** Each read index uses its number as its context, so an old response never matches a new request. */
   #readIndexes = 0;
   /** The callback of each pending confirmation, by its context. */
@@ -35,6 +38,7 @@ export class Leadership {
   begin(now: number): void {
     this.#term = this.#node.term;
     this.#electedAt = now;
+    this.#firstIndex = this.#node.lastIndex;
     this.#callbacks.clear();
   }
 
@@ -43,6 +47,12 @@ export class Leadership {
     if (this.#node.role !== "leader") return false;
     const followedAt = Math.max(this.#node.ledAt, this.#electedAt);
     return now - followedAt < this.#timeouts.inTouchMs;
+  }
+
+  /** Whether the lease proves that no other replica leads, and the store holds every committed put (§8). */
+  mayRead(now: number): boolean {
+    const { lastApplied, commitIndex } = this.#node;
+    return this.#node.leadsByClock(now) && lastApplied >= Math.max(commitIndex, this.#firstIndex);
   }
 
   /** Calls `onConfirmed` once a read index proves that this replica leads now. Never calls it otherwise. */

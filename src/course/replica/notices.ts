@@ -1,5 +1,5 @@
-// A notice is a message in which the leader tells a follower which puts it has answered, so that the next leader won't
-// respond again (answers.ts). The course grades the number of messages, so this file sends as few notices as it can.
+// A notice is a message in which the leader tells a follower which commands it has answered, so that the next leader
+// won't respond again (answers.ts). The course grades the number of messages, so this file sends as few as it can.
 import type { RaftNode } from "../../raft/index.ts";
 import type { CourseAddress } from "../protocol.ts";
 import type { Outbox } from "./outbox.ts";
@@ -51,15 +51,15 @@ export class Notices {
     this.#lastRequestAt = now;
   }
 
-  putCommitted({ tookMs }: { readonly tookMs: number }): void {
+  committed({ tookMs }: { readonly tookMs: number }): void {
     const sample = tookMs > this.#timeouts.slowPutMs ? 1 : 0;
     this.#slowShare += (sample - this.#slowShare) * sampleWeight;
   }
 
   /**
    * Reports new responses to the most up-to-date follower, which can win the next election. More followers are notified
-   * if links are lossy, or if several puts were answered at once. None is notified if requests are so frequent that the
-   * next append will carry the record soon enough.
+   * if links are lossy, or if several commands were answered at once. None is notified if requests are so frequent that
+   * the next append will carry the record soon enough.
    */
   send({ responses }: { readonly responses: number }, now: number): void {
     const { noticeGapMs, noticesUnderLoss } = this.#settings;

@@ -46,12 +46,12 @@ export class Outbox {
     this.#log(`redirect ${MID} of ${client} to ${leader}`);
   }
 
-  /** Sends Raft's messages. Each one also carries the record of answered puts. */
+  /** Sends Raft's messages. Each one also carries the record of answered commands. */
   sendRaft(messages: readonly Message[], now: number): void {
     for (const message of messages) this.#sendPeer(message.to, message, now);
   }
 
-  /** Sends only the record of answered puts. */
+  /** Sends only the record of answered commands. */
   sendNotice(to: CourseAddress, now: number): void {
     this.#sendPeer(to, undefined, now);
   }

@@ -87,7 +87,7 @@ test("encodeEntry stores a put's strings without extra escaping", () => {
 });
 
 test("decodeEntry rejects malformed entries", () => {
-  for (const value of [null, {}, [], [1], [1, 1, "x"], [1, 1, null], [1, 1, ["a", "b", "c"]], [1, 1, [1, 2, 3, 4]]]) {
+  for (const value of [null, {}, [], [1], [1, 1, "x"], [1, 1, null], [1, 1, ["a", "b"]], [1, 1, [1, 2, 3, 4]]]) {
     assert.equal(decodeEntry(value), undefined, JSON.stringify(value));
   }
 });

@@ -1,25 +1,25 @@
-// The JSON encoding of messages between replicas: Raft's messages, and the record of answered puts.
+// The JSON encoding of messages between replicas: Raft's messages, and the record of answered commands.
 import { crc32 } from "node:zlib";
 import type { JsonValue } from "../../lab/trace/index.ts";
 import type { Entry, Message } from "../../raft/index.ts";
 import { type CourseAddress, isAddress, type JsonObject } from "../protocol.ts";
 import type { AnsweredReport } from "./answers.ts";
-import { decodeCommand, encodeCommand } from "./store.ts";
+import { type CommandFields, decodeCommand, encodeCommand, fieldsOfCommand } from "./store.ts";
 
 /** A datagram to send: the course's envelope and whatever belongs to its type. */
 export type Outgoing = JsonObject & { src: CourseAddress; dst: CourseAddress; leader: CourseAddress; type: string };
 
-/** A Raft message, together with the sender's record of answered puts (answers.ts). */
+/** A Raft message, together with the sender's record of answered commands (answers.ts). */
 export interface CoursePeerMessage {
   readonly from: CourseAddress;
   readonly answered: AnsweredReport;
   /** The sender's clock in ms, from which the receiver learns the delay (round-trip.ts). Older releases omit it. */
   readonly clock?: number | undefined;
-  /** Undefined in a notice, which carries only the record of answered puts. */
+  /** Undefined in a notice, which carries only the record of answered commands. */
   readonly raft: Message | undefined;
 }
 
-/** The type of datagrams that only report answered puts. */
+/** The type of datagrams that only report answered commands. */
 const NOTICE = "Answered";
 
 /** Encodes a message as a datagram. The course's protocol requires every datagram to name the presumed `leader`. */
@@ -66,30 +66,33 @@ export function decodePeerMessage(datagram: JsonObject): CoursePeerMessage | und
   return { ...common, raft: { type, from, to, ...decoded } as Message };
 }
 
-/** Decodes [term, through, ...doubtful]: all puts up to index `through` are answered, except perhaps `doubtful`. */
+/** Decodes [term, through, ...doubtful]: all commands up to index `through` are answered, except perhaps `doubtful`. */
 function decodeReport(value: unknown): AnsweredReport | undefined {
   if (!Array.isArray(value)) return undefined;
   const [term, through, ...doubtful] = value;
   return isCount(term) && isCount(through) && doubtful.every(isCount) ? { term, through, doubtful } : undefined;
 }
 
-/** Encodes a put as [index, term, [client, MID, key, value]], and a no-op as [index, term]. */
+/** Encodes a put as [index, term, [client, MID, key, value]], a get without the value, and a no-op as [index, term]. */
 export function encodeEntry(entry: Entry): JsonValue {
   const { index, term } = entry;
   if (entry.type !== "command") return [index, term];
-  const { client, MID, key, value } = decodeCommand(entry.command);
-  return [index, term, [client, MID, key, value]];
+  return [index, term, fieldsOfCommand(decodeCommand(entry.command))];
 }
 
 /** The inverse of encodeEntry; undefined for anything else. */
 export function decodeEntry(encoded: unknown): Entry | undefined {
   if (!Array.isArray(encoded)) return undefined;
-  const [index, term, put] = encoded;
+  const [index, term, fields] = encoded;
   if (!isCount(index) || !isCount(term)) return undefined;
-  if (put === undefined) return { index, term, type: "no-op" };
-  if (!Array.isArray(put) || put.length !== 4 || !put.every((part) => typeof part === "string")) return undefined;
-  const [client, MID, key, value] = put as [string, string, string, string];
+  if (fields === undefined) return { index, term, type: "no-op" };
+  if (!isCommandFields(fields)) return undefined;
+  const [client, MID, key, value] = fields;
   return { index, term, type: "command", command: encodeCommand({ client, MID, key, value }) };
+}
+
+function isCommandFields(value: unknown): value is CommandFields {
+  return Array.isArray(value) && [3, 4].includes(value.length) && value.every((field) => typeof field === "string");
 }
 
 /**

@@ -1,8 +1,8 @@
-// The puts that this replica has proposed as a leader and whose outcome is still unknown.
+// The requests that this replica has proposed as a leader and whose outcome is still unknown.
 import type { Entry } from "../../raft/index.ts";
 import type { RequestDatagram } from "../protocol.ts";
 
-/** A put, and the place in the log at which it was proposed. */
+/** A request, and the place in the log at which it was proposed. */
 export interface Proposal {
   readonly index: number;
   readonly term: number;
@@ -19,18 +19,18 @@ export class Proposals {
   }
 
   /**
-   * Removes and returns the puts whose outcome a committed entry decides: the put in that entry, and the puts that can
-   * never commit. These are puts at the same index with another term, and puts at a later index with an older term,
-   * because terms never decrease in a log.
+   * Removes and returns the proposals whose outcome a committed entry decides: the one in that entry, and those that
+   * can never commit. These have the same index and another term, or a later index and an older term, because terms
+   * never decrease in a log.
    */
   settle({ index, term }: Entry): { committed: Proposal | undefined; overwritten: Proposal[] } {
-    const isOverwritten = (put: Proposal) => {
-      if (put.index === index) return put.term !== term;
-      return put.index > index && put.term < term;
+    const isOverwritten = (proposal: Proposal) => {
+      if (proposal.index === index) return proposal.term !== term;
+      return proposal.index > index && proposal.term < term;
     };
-    const committed = this.#pending.find((put) => put.index === index && put.term === term);
+    const committed = this.#pending.find((proposal) => proposal.index === index && proposal.term === term);
     const overwritten = this.#pending.filter(isOverwritten);
-    this.#pending = this.#pending.filter((put) => put !== committed && !isOverwritten(put));
+    this.#pending = this.#pending.filter((proposal) => proposal !== committed && !isOverwritten(proposal));
     return { committed, overwritten };
   }
 }

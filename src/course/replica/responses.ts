@@ -1,6 +1,7 @@
-// Follows each put from its proposal to its response. A put must be answered exactly once, even if the leader changes,
-// so the replicas share a record of answered puts (answers.ts). A put is "open" if it is applied, but not known to be
-// answered. Whichever replica leads responds to the open puts, including those that an earlier leader proposed.
+// Follows each command from its proposal to its response. A command must be answered exactly once, even if the leader
+// changes, so the replicas share a record of answered commands (answers.ts). A command is "open" if it is applied, but
+// not known to be answered. Whichever replica leads responds to the open commands in log order, including those that an
+// earlier leader proposed.
 import type { Entry, RaftNode } from "../../raft/index.ts";
 import type { CourseAddress, RequestDatagram } from "../protocol.ts";
 import type { Answered, AnsweredReport, Answers, AppliedCommand } from "./answers.ts";
@@ -10,7 +11,7 @@ import type { Outbox } from "./outbox.ts";
 import { type Proposal, Proposals } from "./proposals.ts";
 import type { ReplicaSettings } from "./settings.ts";
 
-/** Responds to applied puts, and keeps the record of those responses up to date. */
+/** Responds to applied commands, and keeps the record of those responses up to date. */
 export class Responses {
   readonly #node: Pick<RaftNode, "term" | "leader">;
   readonly #answers: Answers;
@@ -42,14 +43,14 @@ export class Responses {
     this.#persisted = parts.answers.confirmed;
   }
 
-  /** Whether any put is open. */
+  /** Whether any command is open. */
   get hasOpen(): boolean {
     return this.#answers.hasOpen;
   }
 
   /** Whether a put of this key is open. */
-  isOpen(key: string): boolean {
-    return this.#answers.isOpen(key);
+  hasOpenPut(key: string): boolean {
+    return this.#answers.hasOpenPut(key);
   }
 
   /** Records the arrival of a get or a put, because the request rate decides whether notices are needed. */
@@ -57,25 +58,25 @@ export class Responses {
     this.#notices.requestArrived(now);
   }
 
-  /** Records a put that this replica has appended to its log. */
+  /** Records a command that this replica has appended to its log. */
   proposed(proposal: Proposal): void {
     this.#proposals.add(proposal);
   }
 
-  /** Records that `entry` is committed, and returns the proposed puts that can therefore never commit. */
+  /** Records that `entry` is committed, and returns the proposed requests that can therefore never commit. */
   takeOverwritten(entry: Entry, now: number): RequestDatagram[] {
     const { committed, overwritten } = this.#proposals.settle(entry);
-    if (committed !== undefined) this.#notices.putCommitted({ tookMs: now - committed.at });
+    if (committed !== undefined) this.#notices.committed({ tookMs: now - committed.at });
     return overwritten.map(({ request }) => request);
   }
 
-  /** Records a put that the store has applied. */
-  applied(put: AppliedCommand): void {
-    this.#answers.applied(put);
+  /** Records a command that the store has applied. */
+  applied(command: AppliedCommand): void {
+    this.#answers.applied(command);
   }
 
   /**
-   * Responds as the leader to the open puts up to the applied index `through`. A leader that is out of touch first
+   * Responds as the leader to the open commands up to the applied index `through`. A leader that is out of touch first
    * confirms that it still leads: if this process was paused, another replica may lead by now and have answered them.
    */
   respondThrough(through: number, now: number): void {
@@ -111,7 +112,10 @@ export class Responses {
 
   #respond(through: number, now: number): void {
     const due = this.#answers.takeDue(through, now);
-    for (const { client, MID } of due) this.#outbox.respond(client, { type: "ok", MID });
+    for (const { command, result } of due) {
+      const { client, MID } = command;
+      this.#outbox.respond(client, { type: "ok", MID, ...(result !== undefined && { value: result }) });
+    }
     if (due.length > 0) this.#notices.send({ responses: due.length }, now);
   }
 }

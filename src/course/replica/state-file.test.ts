@@ -60,8 +60,17 @@ test("StateFile reads a version 1 file and upgrades it", () => {
     hardState: { currentTerm: 1, votedFor: "0002", commitIndex: 0 },
   };
   assert.deepEqual(open("old").restored, state);
-  assert.match(contents("old"), /^\{"keelson":"course-state","version":2\}\n/);
+  assert.match(contents("old"), /^\{"keelson":"course-state","version":3\}\n/);
   assert.deepEqual(open("old").restored, state);
+});
+
+test("StateFile distinguishes a get from a put of an empty value", () => {
+  const entries = [undefined, ""].map((value, at) => {
+    const command = encodeCommand({ client: "0015", MID: `${at}`, key: "K", value });
+    return { index: at + 1, term: 1, type: "command", command } as const;
+  });
+  save(open("gets"), { entries });
+  assert.deepEqual(open("gets").restored.entries, entries);
 });
 
 test("StateFile keeps saved state across two restarts", () => {
@@ -116,7 +125,7 @@ test("StateFile rejects corruption before the last line, and reports the file an
 
 test("StateFile rejects a file with an unknown header and leaves it unchanged", () => {
   open("foreign");
-  for (const text of ["", "{}\n", '{"keelson":"course-state","version":3}\n', "hello\n"]) {
+  for (const text of ["", "{}\n", '{"keelson":"course-state","version":4}\n', "hello\n"]) {
     overwrite("foreign", text);
     assert.throws(
       () => open("foreign"),

@@ -9,9 +9,10 @@ import type { Answered } from "./answers.ts";
 import type { DurableState } from "./course-replica.ts";
 import { decodeEntry, encodeEntry } from "./peer-messages.ts";
 
-const header = '{"keelson":"course-state","version":2}';
-/** Format version 1 stored each put as a nested JSON string, and had no record of answered puts. */
-const headerOfVersion1 = '{"keelson":"course-state","version":1}';
+const headerOf = (version: number): string => JSON.stringify({ keelson: "course-state", version });
+const header = headerOf(3);
+/** Version 2 had no gets in its log. Version 1 also stored each put as a nested JSON string, and had no `answered`. */
+const readableHeaders = [header, headerOf(2), headerOf(1)];
 
 /** Thrown when the file is not one of ours, or is damaged before its last line. */
 export class StateFileError extends Error {
@@ -57,7 +58,7 @@ function load(path: string): DurableState {
   // The text after the last line end is a torn line, or empty.
   lines.pop();
   const [first = "", ...rest] = lines;
-  if (![header, headerOfVersion1].includes(first))
+  if (!readableHeaders.includes(first))
     throw new StateFileError(`${path} is not a state file of this version; remove it to start with an empty state`);
   let state: DurableState = {};
   for (const [at, line] of rest.entries()) {

@@ -7,8 +7,8 @@ const seed = Number(process.env["KEELSON_SEED"] ?? 20260718);
 
 test("CourseStore returns the latest value, or an empty string for an unknown key", () => {
   const store = new CourseStore();
-  store.put(put("K", "1"));
-  store.put(put("K", "2"));
+  store.apply(put("K", "1"));
+  store.apply(put("K", "2"));
   assert.equal(store.get("K"), "2");
   assert.equal(store.get("L"), "");
   assert.equal(store.get("constructor"), "");
@@ -16,14 +16,27 @@ test("CourseStore returns the latest value, or an empty string for an unknown ke
 
 test("CourseStore deduplicates puts by MID", () => {
   const store = new CourseStore();
-  assert.deepEqual([store.put(put("K", "1")), store.put(put("K", "2")), store.put(put("K", "1"))], [true, true, false]);
+  assert.deepEqual(
+    [store.apply(put("K", "1")), store.apply(put("K", "2")), store.apply(put("K", "1"))],
+    [true, true, false],
+  );
   assert.equal(store.get("K"), "2");
   assert.deepEqual([store.hasApplied("K=1"), store.hasApplied("K=3")], [true, false]);
 });
 
-test("a put command with arbitrary characters round-trips through its encoding", () => {
+test("CourseStore applies a get without changing the value", () => {
+  const store = new CourseStore();
+  store.apply(put("K", "1"));
+  assert.equal(store.apply({ client: "0015", MID: "get", key: "K" }), true);
+  assert.deepEqual([store.get("K"), store.hasApplied("get")], ["1", true]);
+});
+
+test("a put or a get with arbitrary characters round-trips through its encoding", () => {
   const text = fc.string({ unit: "binary" });
-  const command = fc.record({ client: text, MID: text, key: text, value: text }, { noNullPrototype: true });
+  const command = fc.record(
+    { client: text, MID: text, key: text, value: text },
+    { noNullPrototype: true, requiredKeys: ["client", "MID", "key"] },
+  );
   fc.assert(
     fc.property(command, (sent) => assert.deepEqual(decodeCommand(encodeCommand(sent)), sent)),
     { seed },

@@ -16,7 +16,7 @@ export class WaitingRequests {
     return true;
   }
 
-  /** Queues a request without checking for duplicates, as needed to retry a put whose log entry was overwritten. */
+  /** Queues a request without checking for duplicates, as needed to retry one whose log entry was overwritten. */
   addAgain(request: RequestDatagram, now: number): void {
     this.#byMID.set(request.MID, { request, since: now });
   }
