@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../src/base/index.ts";
-import { type Bytes, bytesOf } from "../../web/cluster/bytes.ts";
+import { type Bytes, bytesOf, textOf } from "../../web/cluster/bytes.ts";
 import { changesBetween } from "../../web/cluster/keys/difference.ts";
-import { bytesOfDraft, draftOf } from "../../web/cluster/keys/draft.ts";
-import { formatKey, unescaped } from "../../web/cluster/keys/escapes.ts";
+import { bytesOfDraft, draftOf, escapedDraftOf, pasteInto } from "../../web/cluster/keys/draft.ts";
+import { distinctPieces, formatKey, unescaped } from "../../web/cluster/keys/escapes.ts";
 import { flattenJson, indentedJson } from "../../web/cluster/keys/json.ts";
-import { generatedValue } from "./generated-values.ts";
+import { arbitraryBytes, generatedValue } from "./generated-values.ts";
 
 function forSeeds(check: (random: Prng) => void): void {
   for (let seed = 1; seed <= 2000; seed++) {
@@ -38,6 +38,41 @@ test("the value editor changes only the bytes that were edited", () => {
 test("a new line in a CRLF value ends with CRLF", () => {
   const draft = draftOf("a=1\r\nb=2\r\n");
   assert.equal(bytesOfDraft({ ...draft, text: `${draft.text}c=3\n` }), "a=1\r\nb=2\r\nc=3\r\n");
+});
+
+test("arbitrary bytes survive the editor in both formats", () => {
+  forSeeds((random) => {
+    const value = arbitraryBytes(random);
+    for (const { text, notation } of [draftOf(value), escapedDraftOf(value)])
+      assert.equal(bytesOfDraft({ text: inTextarea(text), notation }), value);
+  });
+});
+
+test("pasted text keeps its line endings, and the caret follows it", () => {
+  forSeeds((random) => {
+    const pasted = textOf(generatedValue(random)) ?? "\r";
+    const { draft, caret } = pasteInto(draftOf("a\\old \nb"), pasted, { start: 2, end: 5 });
+    const text = inTextarea(`${draft.text.slice(0, caret)}|${draft.text.slice(caret)}`);
+    assert.equal(bytesOfDraft({ ...draft, text }), bytesOf(`a\\${pasted}| \nb`));
+  });
+  const crlf = draftOf("a\r\nb");
+  assert.equal(bytesOfDraft(pasteInto(crlf, "c\n", { start: 2, end: 2 }).draft), "a\r\nc\r\nb");
+  assert.equal(bytesOfDraft(pasteInto(crlf, "c\n", { start: 0, end: 3 }).draft), "c\n");
+});
+
+test("different values are never displayed as the same text", () => {
+  const parts = ["", "\\", "n", "r", "x00", "x20", "xff", "\n", "\r", "\0", " ", "\xff"];
+  const pairs = parts.flatMap((first) => parts.map((second) => first + second));
+  const values = new Set(pairs.flatMap((first) => pairs.map((second) => first + second)));
+  for (const layout of ["line", "lines"] as const) {
+    const shown = (value: Bytes): string =>
+      distinctPieces(value, layout)
+        .map(({ text }) => text)
+        .join("")
+        .replace(/ +$/gm, "");
+    assert.equal(new Set([...values].map(shown)).size, values.size);
+    assert.equal(shown('\\\\host\\share "\\""'), '\\\\host\\share "\\""');
+  }
 });
 
 test("a displayed key name has no invisible characters, and unescapes to the original key", () => {

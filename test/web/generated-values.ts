@@ -12,3 +12,8 @@ export function generatedValue(random: Prng): Bytes {
   const kinds = [TEXT, TEXT, lineEnds, ...(random.chance(0.4) ? [OTHERS] : [])];
   return Array.from({ length: random.integer({ from: 0, to: 30 }) }, () => random.pick(random.pick(kinds))).join("");
 }
+
+export function arbitraryBytes(random: Prng): Bytes {
+  const length = random.integer({ from: 0, to: 60 });
+  return String.fromCharCode(...Array.from({ length }, () => random.integer({ from: 0, to: 255 })));
+}

@@ -17,10 +17,12 @@ export interface DialogProps {
     /** The action is read-only. */
     readonly isRead?: true;
   };
+  /** Settings that are shown beside the buttons. */
+  readonly settings?: ComponentChildren;
   readonly children: ComponentChildren;
 }
 
-export function Dialog({ title, close, action, children }: DialogProps): JSX.Element {
+export function Dialog({ title, close, action, settings, children }: DialogProps): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
   const [problem, setProblem] = useState("");
   const [isRunning, setRunning] = useState(false);
@@ -72,6 +74,7 @@ export function Dialog({ title, close, action, children }: DialogProps): JSX.Ele
           <button type="button" class="button" onClick={() => element.current?.close()}>
             {action === undefined ? "Close" : "Cancel"}
           </button>
+          {settings}
         </div>
       </form>
     </dialog>

@@ -15,7 +15,7 @@ interface ChangesProps {
 
 export function Changes({ before, after, same }: ChangesProps): JSX.Element {
   const changes = useMemo(() => changesBetween(before, after), [before, after]);
-  if (changes.length === 0) return <span class="quiet">{same}</span>;
+  if (changes.length === 0) return <i class="quiet">{same}</i>;
   return (
     <>
       {changes.map((change) => (
@@ -32,9 +32,10 @@ function ChangeText({
   readonly change: Change;
   readonly isFirst: boolean;
 }): JSX.Element {
-  const renderText = (...parts: readonly (Bytes | undefined)[]) => (
-    <Escaped bytes={parts.filter(Boolean).join(" ") || "empty"} />
-  );
+  const renderText = (...parts: readonly (Bytes | undefined)[]): JSX.Element => {
+    const bytes = parts.filter(Boolean).join(" ");
+    return bytes === "" ? <i>empty</i> : <Escaped bytes={bytes} />;
+  };
   if (isFirst || (before === undefined && after === undefined)) return <span>{renderText(field, after)}</span>;
   if (before === undefined)
     return (
@@ -50,7 +51,7 @@ function ChangeText({
     );
   return (
     <span>
-      {field !== "" && renderText(`${field} `)}
+      {field !== "" && <>{renderText(field)} </>}
       <del>{renderText(before)}</del> → <ins>{renderText(after)}</ins>
     </span>
   );

@@ -22,10 +22,35 @@ export function draftOf(value: Bytes): Draft {
     if (!text.includes("\r")) return { text, notation: "plain" };
     if (!/\r(?!\n)|(?<!\r)\n/.test(text)) return { text: text.replaceAll("\r\n", "\n"), notation: "crlf" };
   }
+  return escapedDraftOf(value);
+}
+
+export function escapedDraftOf(value: Bytes): Draft {
   return { text: escaped(value, "lines"), notation: "escaped" };
 }
 
 export function bytesOfDraft({ text, notation }: Draft): Bytes {
   if (notation === "escaped") return unescaped(text);
   return bytesOf(notation === "crlf" ? text.replaceAll("\n", "\r\n") : text);
+}
+
+/**
+ * Replaces a selection with pasted text, and keeps its carriage returns. The notation changes if the result requires
+ * it. Lines with LF that are pasted between CRLF lines get CRLF, like typed lines.
+ */
+export function pasteInto(
+  { text, notation }: Draft,
+  pasted: string,
+  { start, end }: { readonly start: number; readonly end: number },
+): { readonly draft: Draft; readonly caret: number } {
+  const [head, tail] = [text.slice(0, start), text.slice(end)];
+  const keepsCrlf = notation === "crlf" && `${head}${tail}`.includes("\n") && !pasted.includes("\r");
+  if (notation === "escaped" || keepsCrlf) {
+    const beforeCaret = head + pasted.replaceAll("\r", "\\r");
+    return { draft: { text: beforeCaret + tail, notation }, caret: beforeCaret.length };
+  }
+  const tailBytes = bytesOfDraft({ text: tail, notation });
+  const draft = draftOf(bytesOfDraft({ text: head, notation }) + bytesOf(pasted) + tailBytes);
+  const afterCaret = draft.notation === "escaped" ? escaped(tailBytes, "lines") : tail;
+  return { draft, caret: draft.text.length - afterCaret.length };
 }

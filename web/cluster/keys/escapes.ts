@@ -34,6 +34,27 @@ export function splitIntoPieces(bytes: Bytes, layout: Layout): readonly Piece[] 
   return pieces;
 }
 
+/** For each layout, the backslashes that would look like the start of an escape, and the spaces that cannot be seen. */
+const AMBIGUOUS: Readonly<Record<Layout, RegExp>> = {
+  line: /(?<!\\)\\+(?=[nrt]|x[0-9a-f]{2}|[^ -~]| $)|^ | $/g,
+  lines: /(?<!\\)\\+(?=r|x[0-9a-f]{2}|[^ -~\n\t]| (?:\n|$))| (?=\n|$)/g,
+};
+
+/**
+ * Like `splitIntoPieces`, but different bytes always give different text: the two characters `\r` become `\\r`, and a
+ * space at the end becomes `\x20`. Other backslashes are unchanged, so that most text reads as it was written.
+ */
+export function distinctPieces(bytes: Bytes, layout: Layout): readonly Piece[] {
+  const pieces: (readonly Piece[])[] = [];
+  let from = 0;
+  for (const { 0: found, index } of bytes.matchAll(AMBIGUOUS[layout])) {
+    const text = found === " " ? escapeOf(found) : found + found;
+    pieces.push(splitIntoPieces(bytes.slice(from, index), layout), [{ text, isEscape: true }]);
+    from = index + found.length;
+  }
+  return [...pieces.flat(), ...splitIntoPieces(bytes.slice(from), layout)];
+}
+
 /** Backslashes are doubled, so that `unescaped` returns the same bytes. */
 export function escaped(bytes: Bytes, layout: Layout): string {
   return splitIntoPieces(bytes, layout)

@@ -1,20 +1,17 @@
 // The panel of one key: its value and its history.
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { type Bytes, hexOf, textOf } from "../bytes.ts";
+import type { Bytes } from "../bytes.ts";
 import { errorText } from "../error-text.ts";
 import { useButtonList, useFocusFallback } from "../focus.ts";
 import { CallError, type MemberCalls } from "../member-calls.ts";
-import { count, pluralize, size } from "../numbers.ts";
+import { count, pluralize } from "../numbers.ts";
 import { Changes } from "./changes.tsx";
-import { characterStart, formatKey } from "./escapes.ts";
-import { indentedJson } from "./json.ts";
+import { formatKey } from "./escapes.ts";
 import { Delete, Edit } from "./key-actions.tsx";
 import { followKey, type KeyHistory, type Version } from "./key-history.ts";
-import { Escaped } from "./value.tsx";
+import { displayForms, ValueView } from "./value-view.tsx";
 
-const TEXT_SHOWN_MAX = 50_000;
-const BYTES_SHOWN_MAX = 4096;
 const LISTED_MAX = 100;
 /** The delay before a failed watch is retried. */
 const RETRY_MS = 2000;
@@ -127,32 +124,6 @@ export function History({ calls, selected, select, isWritable }: HistoryProps): 
   );
 }
 
-type Form = "JSON" | "Text" | "Bytes";
-
-/** The forms in which a value can be shown, the default first. */
-function displayForms(value: Bytes): readonly Form[] {
-  if (textOf(value) === undefined) return ["Bytes", "Text"];
-  return indentedJson(value) === undefined ? ["Text", "Bytes"] : ["JSON", "Text", "Bytes"];
-}
-
-function ValueView({ value, form }: { readonly value: Bytes | undefined; readonly form: Form }): JSX.Element {
-  const formatted = useMemo(() => (value && form === "JSON" ? indentedJson(value) : value), [value, form]);
-  if (value === undefined || formatted === undefined) return <p class="value-shown quiet">deleted</p>;
-  if (value === "") return <p class="value-shown quiet">empty</p>;
-  const shown = formatted.slice(0, form === "Bytes" ? BYTES_SHOWN_MAX : characterStart(formatted, TEXT_SHOWN_MAX));
-  return (
-    <>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls */}
-      <pre class="value-shown" tabIndex={0}>
-        {form === "Bytes" ? hexOf(shown) : <Escaped bytes={shown} layout="lines" />}
-      </pre>
-      {shown.length < formatted.length && (
-        <p class="quiet">Showing only the beginning of this {size(value.length)} value.</p>
-      )}
-    </>
-  );
-}
-
 /** A line of revisions, with a mark for each version. */
 function Slider({
   versions,
@@ -240,7 +211,7 @@ function Versions({
               <span class="quiet">{count(version.revision)}</span>
               <span class="changes">
                 {version.kv === undefined ? (
-                  "deleted"
+                  <i>deleted</i>
                 ) : (
                   <Changes before={before?.kv?.value} after={version.kv.value} same="value unchanged" />
                 )}

@@ -6,18 +6,12 @@ import { Dialog } from "../dialog.tsx";
 import type { KeyValue, MemberCalls } from "../member-calls.ts";
 import { count } from "../numbers.ts";
 import { Changes } from "./changes.tsx";
-import { bytesOfDraft, draftOf, type Notation } from "./draft.ts";
 import { formatKey, truncateBytes } from "./escapes.ts";
 import { isJson } from "./json.ts";
+import { FormatChoice, useEditor, ValueField } from "./value-editor.tsx";
 import { writeKey } from "./writes.ts";
 
 const TITLE_BYTES_MAX = 80;
-
-const NOTES: Readonly<Record<Notation, string>> = {
-  plain: "",
-  crlf: "This value has CRLF line endings, which are also used for new lines.",
-  escaped: "Invisible bytes are written as \\r or \\xNN, and a backslash as \\\\.",
-};
 
 interface KeyDialogProps {
   readonly calls: MemberCalls;
@@ -32,8 +26,8 @@ export function Edit(props: KeyDialogProps & { readonly from: Bytes; readonly sa
   const { calls, name, current, from, close, saved } = props;
   // Remember the version that the user saw, so that saving cannot overwrite a concurrent change.
   const [original] = useState(current);
-  const [draft, setDraft] = useState(() => draftOf(from));
-  const value = useMemo(() => bytesOfDraft(draft), [draft]);
+  const editor = useEditor(from);
+  const { value } = editor;
   const [confirmedValue, setConfirmedValue] = useState<Bytes>();
   const breaksJson = useMemo(
     () => original !== undefined && isJson(original.value) && !isJson(value),
@@ -48,19 +42,13 @@ export function Edit(props: KeyDialogProps & { readonly from: Bytes; readonly sa
     saved();
   };
   return (
-    <Dialog title={`Save ${titleOf(name)}`} close={close} action={{ label: "Save", run, isDisabled }}>
-      <label>
-        Value
-        <textarea
-          class="code"
-          rows={10}
-          value={draft.text}
-          onInput={({ currentTarget }) => setDraft({ ...draft, text: currentTarget.value })}
-          spellcheck={false}
-          autofocus
-        />
-      </label>
-      {draft.notation !== "plain" && <p class="quiet">{NOTES[draft.notation]}</p>}
+    <Dialog
+      title={`Save ${titleOf(name)}`}
+      close={close}
+      action={{ label: "Save", run, isDisabled }}
+      settings={<FormatChoice editor={editor} />}
+    >
+      <ValueField editor={editor} rows={10} autofocus />
       <p class="changes">
         <Changes before={original?.value} after={value} same="no change" />
       </p>

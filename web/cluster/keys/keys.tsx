@@ -12,7 +12,7 @@ import { formatKey, truncateBytes, unescaped } from "./escapes.ts";
 import { type Level, ROWS, type Row, readLevel } from "./key-tree.ts";
 import { NewKey } from "./new-key.tsx";
 import { type KeyReader, mayReadPrefix, permittedKeys } from "./rights.ts";
-import { KeyName, Value } from "./value.tsx";
+import { EscapeNote, KeyName, Value } from "./value.tsx";
 
 /** The minimum interval between reloads. A busy cluster creates a new revision every millisecond. */
 const REFRESH_MS = 2000;
@@ -206,6 +206,7 @@ export function Keys(props: KeysProps): JSX.Element {
           </button>
         )}
       </div>
+      <EscapeNote typed={search} />
       {isCreating && (
         <NewKey calls={calls} rights={rights} prefix={search} close={() => setCreating(false)} select={select} />
       )}

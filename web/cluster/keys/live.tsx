@@ -72,9 +72,7 @@ export function Live({ calls, prefix, mayWatch, select }: LiveProps): JSX.Elemen
                 </code>
                 <span class="quiet">{count(kv.modRevision)}</span>
               </span>
-              <span class="event-value">
-                {isDeleted ? <span class="quiet">deleted</span> : <Value bytes={kv.value} />}
-              </span>
+              <span class="event-value">{isDeleted ? <i class="quiet">deleted</i> : <Value bytes={kv.value} />}</span>
             </button>
           </li>
         ))}

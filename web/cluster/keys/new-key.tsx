@@ -2,12 +2,13 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Rights } from "../../../src/server/ui/status.ts";
-import { type Bytes, bytesOf } from "../bytes.ts";
+import type { Bytes } from "../bytes.ts";
 import { Dialog } from "../dialog.tsx";
 import type { MemberCalls } from "../member-calls.ts";
 import { unescaped } from "./escapes.ts";
 import { mayChange } from "./rights.ts";
-import { Escaped } from "./value.tsx";
+import { EscapeNote } from "./value.tsx";
+import { FormatChoice, useEditor, ValueField } from "./value-editor.tsx";
 import { writeKey } from "./writes.ts";
 
 export interface NewKeyProps {
@@ -20,11 +21,11 @@ export interface NewKeyProps {
 
 export function NewKey({ calls, rights, prefix, close, select }: NewKeyProps): JSX.Element {
   const [name, setName] = useState(prefix);
-  const [value, setValue] = useState("");
+  const editor = useEditor("");
   const key = unescaped(name);
   const isPermitted = mayChange(rights, key);
   const run = async (): Promise<void> => {
-    await writeKey(calls, { key, value: bytesOf(value), seenRevision: 0 });
+    await writeKey(calls, { key, value: editor.value, seenRevision: 0 });
     select(key);
   };
   return (
@@ -32,6 +33,7 @@ export function NewKey({ calls, rights, prefix, close, select }: NewKeyProps): J
       title="Create a key"
       close={close}
       action={{ label: "Create", run, isDisabled: key === "" || !isPermitted }}
+      settings={<FormatChoice editor={editor} />}
     >
       <label>
         Key
@@ -43,26 +45,9 @@ export function NewKey({ calls, rights, prefix, close, select }: NewKeyProps): J
           autofocus
         />
       </label>
-      {key !== bytesOf(name) && (
-        <p class="quiet">
-          After escape sequences are decoded, the key is{" "}
-          <code>
-            <Escaped bytes={key} />
-          </code>
-          . For a literal backslash, type two backslashes.
-        </p>
-      )}
+      <EscapeNote typed={name} />
       {key !== "" && !isPermitted && <p class="quiet">You don't have permission to create this key.</p>}
-      <label>
-        Value
-        <textarea
-          class="code"
-          rows={5}
-          value={value}
-          onInput={({ currentTarget }) => setValue(currentTarget.value)}
-          spellcheck={false}
-        />
-      </label>
+      <ValueField editor={editor} rows={5} />
     </Dialog>
   );
 }

@@ -1,36 +1,52 @@
 // Keys and values on the page. No byte is dropped or replaced: invisible ones are shown as marked escapes.
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import { type Bytes, hexOf, textOf } from "../bytes.ts";
+import { type Bytes, bytesOf, hexOf, textOf } from "../bytes.ts";
 import { pluralize } from "../numbers.ts";
-import { formatKey, type Layout, splitIntoPieces, truncateBytes } from "./escapes.ts";
+import { distinctPieces, formatKey, type Layout, splitIntoPieces, truncateBytes, unescaped } from "./escapes.ts";
 
 const LINE_BYTES_MAX = 400;
 /** A longer name may not fit its column. It is then cut in the middle, because keys often differ only at their end. */
 const WHOLE_NAME_MAX = 24;
 const TAIL = 10;
 
-export function Escaped({ bytes, layout = "line" }: { readonly bytes: Bytes; readonly layout?: Layout }): JSX.Element {
-  return useMemo(
-    () => (
-      <>
-        {splitIntoPieces(bytes, layout).map(({ text, isEscape }) =>
-          isEscape ? <span class="escape">{text}</span> : text,
-        )}
-      </>
-    ),
-    [bytes, layout],
+interface EscapedProps {
+  readonly bytes: Bytes;
+  readonly layout?: Layout;
+  /** JSON already escapes its backslashes, so they are shown as they were written. */
+  readonly isJson?: boolean;
+}
+
+export function Escaped({ bytes, layout = "line", isJson = false }: EscapedProps): JSX.Element {
+  return useMemo(() => {
+    const pieces = isJson ? splitIntoPieces(bytes, layout) : distinctPieces(bytes, layout);
+    return <>{pieces.map(({ text, isEscape }) => (isEscape ? <span class="escape">{text}</span> : text))}</>;
+  }, [bytes, layout, isJson]);
+}
+
+/** Tells the user if the key or prefix that they typed contains escape sequences. */
+export function EscapeNote({ typed }: { readonly typed: string }): JSX.Element | null {
+  const bytes = unescaped(typed);
+  if (bytes === bytesOf(typed)) return null;
+  return (
+    <p class="quiet">
+      After escape sequences are decoded, this is{" "}
+      <code>
+        <Escaped bytes={truncateBytes(bytes, LINE_BYTES_MAX)} />
+      </code>{" "}
+      ({pluralize(bytes.length, "byte")}). For a literal backslash, type two backslashes.
+    </p>
   );
 }
 
 /** Shows a value on one line, as text if possible and in hexadecimal otherwise. */
 export function Value({ bytes }: { readonly bytes: Bytes }): JSX.Element {
-  if (bytes === "") return <span class="quiet">empty</span>;
+  if (bytes === "") return <i class="quiet">empty</i>;
   const shown = truncateBytes(bytes, LINE_BYTES_MAX);
   if (textOf(shown) !== undefined) return <Escaped bytes={shown} />;
   return (
     <>
-      <span class="quiet">{pluralize(bytes.length, "byte")}</span> {hexOf(bytes, 8)}
+      <i class="quiet">{pluralize(bytes.length, "byte")}</i> {hexOf(bytes, 8)}
     </>
   );
 }

@@ -1,0 +1,122 @@
+// The controls for typing a value: the text field with the value's size, and the choice of its format.
+import type { JSX } from "preact";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { Bytes } from "../bytes.ts";
+import { pluralize } from "../numbers.ts";
+import { bytesOfDraft, type Draft, draftOf, escapedDraftOf, type Notation, pasteInto } from "./draft.ts";
+import { splitIntoPieces } from "./escapes.ts";
+
+const NOTES: Readonly<Record<Notation, string>> = {
+  plain: "",
+  crlf: "This value has CRLF line endings, which are also used for new lines.",
+  escaped: "Invisible bytes are written as \\r or \\xNN, and a backslash as \\\\.",
+};
+
+export interface Editor {
+  readonly draft: Draft;
+  /** The bytes that the draft stands for. */
+  readonly value: Bytes;
+  readonly setDraft: (draft: Draft) => void;
+}
+
+export function useEditor(initial: Bytes): Editor {
+  const [draft, setDraft] = useState(() => draftOf(initial));
+  const value = useMemo(() => bytesOfDraft(draft), [draft]);
+  return { draft, value, setDraft };
+}
+
+interface ValueFieldProps {
+  readonly editor: Editor;
+  readonly rows: number;
+  readonly autofocus?: boolean;
+}
+
+export function ValueField({ editor, rows, autofocus = false }: ValueFieldProps): JSX.Element {
+  const { draft, value, setDraft } = editor;
+  const field = useRef<HTMLTextAreaElement>(null);
+  const caretAfterPaste = useRef<number>(undefined);
+  useLayoutEffect(() => {
+    const caret = caretAfterPaste.current;
+    if (caret !== undefined) field.current?.setSelectionRange(caret, caret);
+    caretAfterPaste.current = undefined;
+  }, [draft]);
+  // The browser would turn CR and CRLF into LF. All other insertions are left to the browser, which can undo them.
+  const keepLineEndings = (event: Event, inserted: string): void => {
+    if (field.current === null || !/[\r\n]/.test(inserted)) return;
+    const { selectionStart: start, selectionEnd: end } = field.current;
+    const pasted = pasteInto(draft, inserted, { start, end });
+    if (pasted.draft.notation === draft.notation && !inserted.includes("\r")) return;
+    event.preventDefault();
+    caretAfterPaste.current = pasted.caret;
+    setDraft(pasted.draft);
+  };
+  return (
+    <>
+      <label>
+        Value
+        <textarea
+          ref={field}
+          class="code"
+          rows={rows}
+          value={draft.text}
+          onInput={({ currentTarget }) => setDraft({ ...draft, text: currentTarget.value })}
+          onPaste={(event) => keepLineEndings(event, event.clipboardData?.getData("text/plain") ?? "")}
+          onBeforeInput={(event) => keepLineEndings(event, event.data ?? "")}
+          spellcheck={false}
+          autofocus={autofocus}
+        />
+      </label>
+      <p class="quiet">
+        <span class="size">{pluralize(value.length, "byte")}</span> {NOTES[draft.notation]}
+      </p>
+      {draft.notation !== "escaped" && <TextHints editor={editor} />}
+    </>
+  );
+}
+
+/** Points out text that may not stand for the bytes that the user expects. */
+function TextHints({ editor: { draft, value, setDraft } }: { readonly editor: Editor }): JSX.Element {
+  const hasInvisible = useMemo(
+    () => splitIntoPieces(value.replaceAll("\r\n", "\n"), "lines").some(({ isEscape }) => isEscape),
+    [value],
+  );
+  const decode = (): void =>
+    setDraft({ text: draft.text.replaceAll("\n", draft.notation === "crlf" ? "\\r\n" : "\n"), notation: "escaped" });
+  return (
+    <>
+      {hasInvisible && <p>This text contains invisible characters. To see them, change the format.</p>}
+      {/\\x[0-9a-f]{2}/i.test(draft.text) && (
+        <p>
+          In text, \xNN is four characters.{" "}
+          <button type="button" class="button" onClick={decode}>
+            Decode it as one byte
+          </button>
+        </p>
+      )}
+    </>
+  );
+}
+
+/** Changing the format never changes the bytes, so "Text" is unavailable for bytes that a text field cannot hold. */
+export function FormatChoice({ editor: { draft, value, setDraft } }: { readonly editor: Editor }): JSX.Element {
+  const isEscaped = draft.notation === "escaped";
+  const asText = useMemo(() => (isEscaped ? draftOf(value) : draft), [draft]);
+  return (
+    <div class="format" role="radiogroup" aria-label="Format">
+      <label class="option">
+        <input
+          type="radio"
+          name="format"
+          checked={!isEscaped}
+          disabled={asText.notation === "escaped"}
+          onChange={() => setDraft(asText)}
+        />
+        Text
+      </label>
+      <label class="option">
+        <input type="radio" name="format" checked={isEscaped} onChange={() => setDraft(escapedDraftOf(value))} />
+        Escaped bytes
+      </label>
+    </div>
+  );
+}
