@@ -19,7 +19,10 @@ export function toBase64(bytes: Bytes): string {
 }
 
 export function toUint8Array(bytes: Bytes): Uint8Array<ArrayBuffer> {
-  return Uint8Array.from(bytes, (character) => character.charCodeAt(0));
+  // Many times faster than `Uint8Array.from`, which matters for backups.
+  const array = new Uint8Array(bytes.length);
+  for (let at = 0; at < bytes.length; at++) array[at] = bytes.charCodeAt(at);
+  return array;
 }
 
 /** Decodes UTF-8. Returns undefined for invalid UTF-8, or for control characters other than line breaks and tabs. */
