@@ -1,18 +1,19 @@
 // The lower half of the page: keys, the selected key, and leases. All of it belongs to one user, and is dropped at
 // sign-out.
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import type { Rights } from "../../src/server/ui/status.ts";
-import type { Bytes } from "./bytes.ts";
 import { useFocusFallback } from "./focus.ts";
 import { unescaped } from "./keys/escapes.ts";
-import { History } from "./keys/history.tsx";
+import { History, type KeyDialog } from "./keys/history.tsx";
 import { Keys } from "./keys/keys.tsx";
 import { Live } from "./keys/live.tsx";
+import { NewKey } from "./keys/new-key.tsx";
 import { mayChange, mayChangeSomeKey, mayReadPrefix } from "./keys/rights.ts";
 import { LeasesPanel } from "./leases-panel.tsx";
 import type { MemberCalls } from "./member-calls.ts";
 import { usePolled } from "./use-polled.ts";
+import { useSelection } from "./use-selection.ts";
 
 interface DataProps {
   readonly calls: MemberCalls;
@@ -25,7 +26,11 @@ interface DataProps {
 }
 
 export function Data({ calls, rights, revision, isWritable, hasMajority, now }: DataProps): JSX.Element {
-  const [selected, select] = useSelection();
+  const [keyInUrl, select] = useSelection();
+  // The dialogs' state is kept here, so that a draft survives the Back button and a change of permissions.
+  const [isCreating, setCreating] = useState(false);
+  const [keyDialog, setKeyDialog] = useState<KeyDialog>();
+  const selected = keyDialog?.key ?? keyInUrl;
   const [search, setSearch] = useState("");
   const prefix = unescaped(search);
   /** The leases of the listed keys. */
@@ -48,7 +53,7 @@ export function Data({ calls, rights, revision, isWritable, hasMajority, now }: 
         calls={calls}
         rights={rights}
         revision={revision}
-        mayCreate={isWritable && mayChangeSomeKey(rights)}
+        create={isWritable && mayChangeSomeKey(rights) ? () => setCreating(true) : undefined}
         selected={selected}
         select={select}
         leases={leases}
@@ -66,32 +71,14 @@ export function Data({ calls, rights, revision, isWritable, hasMajority, now }: 
           selected={selected}
           select={select}
           isWritable={isWritable && mayChange(rights, selected)}
+          dialog={keyDialog}
+          setDialog={setKeyDialog}
         />
       )}
       <LeasesPanel leases={leases} error={polled.error} now={now} select={select} />
+      {isCreating && (
+        <NewKey calls={calls} rights={rights} prefix={search} close={() => setCreating(false)} select={select} />
+      )}
     </section>
   );
-}
-
-/** Keeps the selected key in the URL fragment. */
-function useSelection(): [Bytes | undefined, (key: Bytes | undefined) => void] {
-  const read = (): Bytes | undefined => {
-    const text = new URLSearchParams(location.hash.slice(1)).get("key");
-    try {
-      return text === null ? undefined : atob(text);
-    } catch {
-      return undefined;
-    }
-  };
-  const [selected, setSelected] = useState(read);
-  useEffect(() => {
-    const onHashChange = (): void => setSelected(read());
-    addEventListener("hashchange", onHashChange);
-    return () => removeEventListener("hashchange", onHashChange);
-  }, []);
-  const select = (key: Bytes | undefined): void => {
-    history.replaceState(undefined, "", key === undefined ? "#" : `#${new URLSearchParams({ key: btoa(key) })}`);
-    setSelected(key);
-  };
-  return [selected, select];
 }

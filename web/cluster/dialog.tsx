@@ -1,31 +1,38 @@
 // A confirmation dialog. It closes with Escape, and restores the focus.
+//
+// A change cannot be recalled once it has been sent, so the dialog stays open until it can report the outcome.
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { errorText } from "./error-text.ts";
 import { CallError } from "./member-calls.ts";
 
-const INDETERMINATE = "No response arrived. The change may or may not have been applied: check before you retry.";
+const PENDING = "The request is pending, and can no longer be cancelled. Waiting for the cluster's response…";
+const INDETERMINATE =
+  "No response arrived, so the outcome is indeterminate. The change may or may not have been applied: check before you retry.";
+
+export interface DialogAction {
+  readonly label: string;
+  /** Rejects with CallError. */
+  readonly run: () => Promise<void>;
+  readonly isDisabled?: boolean;
+}
 
 export interface DialogProps {
   readonly title: string;
   readonly close: () => void;
   /** Omitted for a purely informational dialog. */
-  readonly action?: {
-    readonly label: string;
-    readonly run: () => Promise<void>;
-    readonly isDisabled?: boolean;
-    /** The action is read-only. */
-    readonly isRead?: true;
-  };
+  readonly action?: DialogAction;
+  /** A second action, which the Enter key in a field does not trigger. */
+  readonly alternative?: DialogAction | undefined;
   /** Settings that are shown beside the buttons. */
   readonly settings?: ComponentChildren;
   readonly children: ComponentChildren;
 }
 
-export function Dialog({ title, close, action, settings, children }: DialogProps): JSX.Element {
+export function Dialog({ title, close, action, alternative, settings, children }: DialogProps): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
   const [problem, setProblem] = useState("");
-  const [isRunning, setRunning] = useState(false);
+  const [isPending, setPending] = useState(false);
   // A layout effect opens the dialog before the next frame, so that it receives the next keystroke.
   useLayoutEffect(() => {
     const previousFocus = document.activeElement;
@@ -37,41 +44,65 @@ export function Dialog({ title, close, action, settings, children }: DialogProps
       if (previousFocus instanceof HTMLElement) previousFocus.focus();
     };
   }, []);
-  const run = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
-    if (action === undefined || isRunning) return;
-    setRunning(true);
+  const perform = async (chosen: DialogAction | undefined): Promise<void> => {
+    if (chosen === undefined || isPending) return;
+    // The fields are disabled while the request is pending, so they cannot keep the focus.
+    if (document.activeElement?.closest("fieldset")) element.current?.querySelector<HTMLElement>(".main")?.focus();
+    setPending(true);
     setProblem("");
     try {
-      await action.run();
+      await chosen.run();
       close();
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      setProblem(error.isIndeterminate && !action.isRead ? INDETERMINATE : errorText(error.message));
-      setRunning(false);
+      setProblem(error.isIndeterminate ? INDETERMINATE : errorText(error.message));
+    } finally {
+      setPending(false);
     }
+  };
+  const onClose = (): void => {
+    const dialog = element.current;
+    if (!dialog?.isConnected || dialog.open) return;
+    // Browsers ignore `preventDefault` for a repeated Escape.
+    if (isPending) dialog.showModal();
+    else close();
+  };
+  const submit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    void perform(action);
   };
   return (
     <dialog
       ref={element}
       aria-label={title}
-      onClose={({ currentTarget }) => {
-        if (currentTarget.isConnected) close();
-      }}
+      onCancel={(event) => isPending && event.preventDefault()}
+      onClose={onClose}
     >
-      <form onSubmit={run}>
+      <form onSubmit={submit}>
         <h1>{title}</h1>
-        {children}
+        <fieldset disabled={isPending}>{children}</fieldset>
         <p class="problem" role="alert">
           {problem}
         </p>
+        {isPending && <p role="status">{PENDING}</p>}
         <div class="buttons">
           {action !== undefined && (
-            <button type="submit" class="button main" disabled={action.isDisabled} aria-disabled={isRunning}>
+            <button type="submit" class="button main" disabled={action.isDisabled} aria-disabled={isPending}>
               {action.label}
             </button>
           )}
-          <button type="button" class="button" onClick={() => element.current?.close()}>
+          {alternative !== undefined && (
+            <button
+              type="button"
+              class="button"
+              disabled={alternative.isDisabled}
+              aria-disabled={isPending}
+              onClick={() => perform(alternative)}
+            >
+              {alternative.label}
+            </button>
+          )}
+          <button type="button" class="button" disabled={isPending} onClick={close}>
             {action === undefined ? "Close" : "Cancel"}
           </button>
           {settings}

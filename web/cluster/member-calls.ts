@@ -2,6 +2,12 @@
 import type { ClusterStatus, LeaseOverview, Rights } from "../../src/server/ui/status.ts";
 import { type Bytes, fromBase64, toBase64 } from "./bytes.ts";
 
+/** See src/protocol/etcd/error-texts.ts. */
+const WAS_APPLIED = "the request was carried out";
+/** The errors with a 5xx status after which a write has certainly not been applied. */
+const REJECTED_BEFORE_PROPOSAL =
+  /no leader|unhealthy cluster|not enough started members|not supported for learner|not capable/;
+
 /** The member rejected the call, or is unreachable. */
 export class CallError extends Error {
   /** The HTTP status, or 0 if the member did not respond. */
@@ -12,9 +18,11 @@ export class CallError extends Error {
     this.status = status;
   }
 
-  /** Whether a write that failed with this error may still take effect. */
+  /** Whether a write that ended with this error may have taken effect. In doubt, as with a proxy's error, it may. */
   get isIndeterminate(): boolean {
-    return this.status === 0 || /request timed out|leader changed|server stopped/.test(this.message);
+    if (this.message.startsWith(WAS_APPLIED)) return true;
+    const isInterrupted = this.status === 0 || this.status === 408 || this.status >= 500;
+    return isInterrupted && !REJECTED_BEFORE_PROPOSAL.test(this.message);
   }
 
   /** The user has to sign in, or to sign in again. */
@@ -26,7 +34,8 @@ export class CallError extends Error {
 /** A larger response is abandoned: a page of keys may have values of a megabyte each. */
 const ANSWER_BYTES_MAX = 8_000_000;
 const STATUS_TIMEOUT_MS = 2500;
-const OVERVIEW_TIMEOUT_MS = 15_000;
+/** Longer than a member's own request timeout, which is 7 seconds by default. */
+const CALL_TIMEOUT_MS = 15_000;
 /** The maximum number of lease TTLs per request. See src/server/ui/serve-ui.ts. */
 const LEASE_TTLS_MAX = 300;
 
@@ -48,6 +57,12 @@ interface JsonKeyValue {
   readonly mod_revision?: string;
   readonly version?: string;
   readonly lease?: string;
+}
+
+export interface JsonRange {
+  readonly header?: { readonly revision?: string };
+  readonly kvs?: readonly JsonKeyValue[];
+  readonly count?: string;
 }
 
 /** A message of a watch. */
@@ -107,13 +122,13 @@ export class MemberCalls {
   }
 
   rights(): Promise<Rights> {
-    return this.#get("rights", OVERVIEW_TIMEOUT_MS);
+    return this.#get("rights", CALL_TIMEOUT_MS);
   }
 
   /** `leaseIds` lists additional leases whose remaining time is needed, by hexadecimal id. */
   leases(leaseIds: readonly string[]): Promise<LeaseOverview> {
     const query = new URLSearchParams(leaseIds.slice(0, LEASE_TTLS_MAX).map((id): [string, string] => ["time", id]));
-    return this.#get(`leases?${query}`, OVERVIEW_TIMEOUT_MS);
+    return this.#get(`leases?${query}`, CALL_TIMEOUT_MS);
   }
 
   /** Downloads a trace of the cluster's last 30 seconds. */
@@ -128,16 +143,16 @@ export class MemberCalls {
       method: "POST",
       headers,
       body: JSON.stringify({ targetID }),
+      signal: AbortSignal.timeout(CALL_TIMEOUT_MS),
     });
   }
 
-  /** POST /v3/PATH. Rejects with CallError. */
+  /** POST /v3/PATH. Rejects with CallError, at the latest after CALL_TIMEOUT_MS. */
   async call<Answer>(path: string, request: object = {}): Promise<Answer> {
-    const response = await this.open(path, request);
-    return JSON.parse(await boundedText(response));
+    return readJson(await this.open(path, request, AbortSignal.timeout(CALL_TIMEOUT_MS)));
   }
 
-  /** Like `call`, for a streaming response. */
+  /** Like `call`, but without a timeout, for a response that may be long. */
   open(path: string, request: object, signal?: AbortSignal): Promise<Response> {
     const init = { method: "POST", headers: this.#headers(), body: JSON.stringify(request) };
     return fetchOrThrow(`../v3/${path}`, signal === undefined ? init : { ...init, signal });
@@ -145,19 +160,16 @@ export class MemberCalls {
 
   /** A serializable read, which also works without a majority. */
   async range({ from, to, limit, keysOnly, countOnly, revision }: RangeQuery): Promise<RangeResult> {
-    const answer = await this.call<{ header?: { revision?: string }; kvs?: JsonKeyValue[]; count?: string }>(
-      "kv/range",
-      {
-        key: toBase64(from === "" ? "\0" : from),
-        ...(to !== undefined && { range_end: toBase64(to) }),
-        ...(limit !== undefined && { limit }),
-        ...(revision !== undefined && { revision }),
-        keys_only: keysOnly === true,
-        count_only: countOnly === true,
-        serializable: true,
-      },
-    );
-    const { header, kvs = [], count = 0 } = answer;
+    const response = await this.open("kv/range", {
+      key: toBase64(from === "" ? "\0" : from),
+      ...(to !== undefined && { range_end: toBase64(to) }),
+      ...(limit !== undefined && { limit }),
+      ...(revision !== undefined && { revision }),
+      keys_only: keysOnly === true,
+      count_only: countOnly === true,
+      serializable: true,
+    });
+    const { header, kvs = [], count = 0 } = await readJson<JsonRange>(response);
     return { kvs: kvs.map(decodeKeyValue), count: Number(count), revision: Number(header?.revision ?? 0) };
   }
 
@@ -180,7 +192,7 @@ async function fetchOrThrow(path: string, init: RequestInit): Promise<Response> 
     throw noAnswer();
   }
   if (response.ok) return response;
-  const text = await response.text();
+  const text = await response.text().catch(() => response.statusText);
   throw new CallError(response.status, parseErrorMessage(text));
 }
 
@@ -198,14 +210,18 @@ function parseErrorMessage(text: string): string {
   }
 }
 
-async function boundedText(response: Response): Promise<string> {
+async function readJson<Answer>(response: Response): Promise<Answer> {
   const decoder = new TextDecoder();
   let text = "";
   for await (const piece of readChunks(response)) {
     text += decoder.decode(piece, { stream: true });
     if (text.length > ANSWER_BYTES_MAX) throw new CallError(413, "the response is too large for the web UI");
   }
-  return text;
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw new CallError(502, "the response is incomplete");
+  }
 }
 
 /** Iterates over a response body, because Safari's streams aren't iterable. Leaving the loop cancels the response. */

@@ -16,11 +16,18 @@ const LISTED_MAX = 100;
 /** The delay before a failed watch is retried. */
 const RETRY_MS = 2000;
 
+export interface KeyDialog {
+  readonly key: Bytes;
+  readonly type: "edit" | "delete";
+}
+
 interface HistoryProps {
   readonly calls: MemberCalls;
   readonly selected: Bytes;
   readonly select: (key: Bytes | undefined) => void;
   readonly isWritable: boolean;
+  readonly dialog: KeyDialog | undefined;
+  readonly setDialog: (dialog: KeyDialog | undefined) => void;
 }
 
 /** Watches the key's history while the component is mounted. */
@@ -52,12 +59,11 @@ function useHistory(calls: MemberCalls, key: Bytes) {
   return { history, problem };
 }
 
-export function History({ calls, selected, select, isWritable }: HistoryProps): JSX.Element {
+export function History({ calls, selected, select, isWritable, dialog, setDialog }: HistoryProps): JSX.Element {
   const { history, problem } = useHistory(calls, selected);
   /** The selected revision, or undefined to follow the latest one. */
   const [selectedRevision, selectRevision] = useState<number>();
   const [chosenForm, setForm] = useState<string>();
-  const [openDialog, setOpenDialog] = useState<"edit" | "delete">();
   const panel = useRef<HTMLDivElement>(null);
   useEffect(() => {
     // On a narrow screen, the panel is below the keys.
@@ -73,7 +79,7 @@ export function History({ calls, selected, select, isWritable }: HistoryProps): 
   const form = forms.find((one) => one === chosenForm) ?? forms[0] ?? "Text";
   const name = useMemo(() => formatKey(selected), [selected]);
   useFocusFallback(panel, () => panel.current?.querySelector<HTMLElement>(".buttons button"));
-  const close = (): void => setOpenDialog(undefined);
+  const close = (): void => setDialog(undefined);
   return (
     <div class="history" ref={panel}>
       <div class="line">
@@ -98,18 +104,18 @@ export function History({ calls, selected, select, isWritable }: HistoryProps): 
       {shown !== undefined && <ValueView value={value} form={form} />}
       {isWritable && newest !== undefined && (shown === newest || value !== undefined) && (
         <div class="buttons">
-          <button type="button" class="button" onClick={() => setOpenDialog("edit")}>
+          <button type="button" class="button" onClick={() => setDialog({ key: selected, type: "edit" })}>
             {editLabel({ isNewest: shown === newest, isDeleted: value === undefined })}
           </button>
           {newest.kv !== undefined && shown === newest && (
-            <button type="button" class="button" onClick={() => setOpenDialog("delete")}>
+            <button type="button" class="button" onClick={() => setDialog({ key: selected, type: "delete" })}>
               Delete
             </button>
           )}
         </div>
       )}
       <Versions history={history} shown={shown} show={show} />
-      {openDialog === "edit" && (
+      {dialog?.type === "edit" && (
         <Edit
           calls={calls}
           name={selected}
@@ -119,7 +125,7 @@ export function History({ calls, selected, select, isWritable }: HistoryProps): 
           saved={() => selectRevision(undefined)}
         />
       )}
-      {openDialog === "delete" && <Delete calls={calls} name={selected} current={newest?.kv} close={close} />}
+      {dialog?.type === "delete" && <Delete calls={calls} name={selected} current={newest?.kv} close={close} />}
     </div>
   );
 }

@@ -6,10 +6,11 @@ import { Dialog } from "../dialog.tsx";
 import type { KeyValue, MemberCalls } from "../member-calls.ts";
 import { count } from "../numbers.ts";
 import { Changes } from "./changes.tsx";
+import { ConflictView } from "./conflict-view.tsx";
 import { formatKey, truncateBytes } from "./escapes.ts";
 import { isJson } from "./json.ts";
 import { FormatChoice, useEditor, ValueField } from "./value-editor.tsx";
-import { writeKey } from "./writes.ts";
+import { useConditionalWrite } from "./writes.ts";
 
 const TITLE_BYTES_MAX = 80;
 
@@ -29,35 +30,30 @@ export function Edit(props: KeyDialogProps & { readonly from: Bytes; readonly sa
   const editor = useEditor(from);
   const { value } = editor;
   const [confirmedValue, setConfirmedValue] = useState<Bytes>();
+  const { write, conflict } = useConditionalWrite(calls);
+  const replaced = conflict === undefined ? original : conflict.found;
   const breaksJson = useMemo(
-    () => original !== undefined && isJson(original.value) && !isJson(value),
-    [original, value],
+    () => replaced !== undefined && isJson(replaced.value) && !isJson(value),
+    [replaced, value],
   );
   // After a concurrent change, saving replaces nothing and only reports the conflict.
-  const hasConflict = current !== undefined && current.modRevision !== original?.modRevision;
-  const needsConfirmation = breaksJson && !hasConflict;
+  const willConflict = conflict === undefined && current?.modRevision !== original?.modRevision;
+  const needsConfirmation = breaksJson && !willConflict;
   const isDisabled = needsConfirmation && confirmedValue !== value;
-  const run = async (): Promise<void> => {
-    await writeKey(calls, { key: name, value, seenRevision: original?.modRevision ?? 0 });
-    saved();
-  };
+  const saveOver = (seen: KeyValue | undefined) => (): Promise<void> => write({ key: name, value, seen }).then(saved);
   return (
     <Dialog
       title={`Save ${titleOf(name)}`}
       close={close}
-      action={{ label: "Save", run, isDisabled }}
+      action={{ label: "Save", run: saveOver(original), isDisabled }}
+      alternative={conflict && { label: replaced ? "Overwrite" : "Create again", run: saveOver(replaced), isDisabled }}
       settings={<FormatChoice editor={editor} />}
     >
-      <ValueField editor={editor} rows={10} autofocus />
+      <ValueField editor={editor} rows={conflict === undefined ? 10 : 5} autofocus />
       <p class="changes">
-        <Changes before={original?.value} after={value} same="no change" />
+        <Changes before={replaced?.value} after={value} same="no change" />
       </p>
-      <p class="quiet">
-        {original === undefined
-          ? "The key is created without a lease, and only if it still doesn't exist."
-          : `The value is saved only if the key has not changed since revision ${count(original.modRevision)}.`}
-        {original !== undefined && original.lease !== "0" && " The key keeps its lease."}
-      </p>
+      {conflict === undefined ? <Condition original={original} /> : <ConflictView conflict={conflict} />}
       {needsConfirmation && (
         <>
           <p class="problem" role="status">
@@ -77,13 +73,30 @@ export function Edit(props: KeyDialogProps & { readonly from: Bytes; readonly sa
   );
 }
 
+function Condition({ original }: { readonly original: KeyValue | undefined }): JSX.Element {
+  return (
+    <p class="quiet">
+      {original === undefined
+        ? "The key is created without a lease, and only if it still doesn't exist."
+        : `The value is saved only if the key has not changed since revision ${count(original.modRevision)}.`}
+      {original !== undefined && original.lease !== "0" && " The key keeps its lease."}
+    </p>
+  );
+}
+
 export function Delete({ calls, name, current, close }: KeyDialogProps): JSX.Element {
   const [original] = useState(current);
-  const run = (): Promise<void> =>
-    writeKey(calls, { key: name, value: undefined, seenRevision: original?.modRevision ?? 0 });
+  const { write, conflict } = useConditionalWrite(calls);
+  const remove = (seen: KeyValue | undefined) => (): Promise<void> => write({ key: name, value: undefined, seen });
   return (
-    <Dialog title={`Delete ${titleOf(name)}?`} close={close} action={{ label: "Delete", run }}>
+    <Dialog
+      title={`Delete ${titleOf(name)}?`}
+      close={close}
+      action={{ label: "Delete", run: remove(original) }}
+      alternative={conflict?.found && { label: "Delete anyway", run: remove(conflict.found) }}
+    >
       <p>You can restore the value from the key's history until that history is compacted.</p>
+      {conflict !== undefined && <ConflictView conflict={conflict} />}
     </Dialog>
   );
 }

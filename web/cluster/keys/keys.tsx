@@ -10,7 +10,6 @@ import { CallError, type MemberCalls } from "../member-calls.ts";
 import { count, pluralize } from "../numbers.ts";
 import { formatKey, truncateBytes, unescaped } from "./escapes.ts";
 import { type Level, ROWS, type Row, readLevel } from "./key-tree.ts";
-import { NewKey } from "./new-key.tsx";
 import { type KeyReader, mayReadPrefix, permittedKeys } from "./rights.ts";
 import { EscapeNote, KeyName, Value } from "./value.tsx";
 
@@ -22,7 +21,8 @@ interface KeysProps {
   /** The keys are reloaded when this revision grows. */
   readonly revision: number;
   readonly rights: Rights;
-  readonly mayCreate: boolean;
+  /** Opens the dialog for a new key. Undefined if the user cannot create one. */
+  readonly create: (() => void) | undefined;
   readonly selected: Bytes | undefined;
   readonly select: (key: Bytes | undefined) => void;
   /** Undefined while the leases are unavailable. */
@@ -111,9 +111,7 @@ function initiallyOpenGroups({ rows }: Level): readonly Bytes[] {
 }
 
 export function Keys(props: KeysProps): JSX.Element {
-  const { calls, rights, revision, mayCreate, selected, select, leases, listedLeaseIds, now, search, setSearch } =
-    props;
-  const [isCreating, setCreating] = useState(false);
+  const { calls, rights, revision, create, selected, select, leases, listedLeaseIds, now, search, setSearch } = props;
   const root = unescaped(search);
   const { levels, open, close } = useLevels(permittedKeys(calls, rights), root, revision);
   const field = useRef<HTMLInputElement>(null);
@@ -200,16 +198,13 @@ export function Keys(props: KeysProps): JSX.Element {
               ? `${pluralize(top.count, "key")} at revision ${count(top.revision)}`
               : `${pluralize(top.count, "key")} that you can read`)}
         </span>
-        {mayCreate && (
-          <button type="button" class="plain" onClick={() => setCreating(true)}>
+        {create !== undefined && (
+          <button type="button" class="plain" onClick={create}>
             New key
           </button>
         )}
       </div>
       <EscapeNote typed={search} />
-      {isCreating && (
-        <NewKey calls={calls} rights={rights} prefix={search} close={() => setCreating(false)} select={select} />
-      )}
       {isEmpty && <Empty prefix={root} isWhole={isWhole} />}
       {!isEmpty && (
         <div class="scroll">

@@ -4,12 +4,13 @@ import { useState } from "preact/hooks";
 import type { Rights } from "../../../src/server/ui/status.ts";
 import type { Bytes } from "../bytes.ts";
 import { Dialog } from "../dialog.tsx";
-import type { MemberCalls } from "../member-calls.ts";
+import type { KeyValue, MemberCalls } from "../member-calls.ts";
+import { ConflictView } from "./conflict-view.tsx";
 import { unescaped } from "./escapes.ts";
 import { mayChange } from "./rights.ts";
 import { EscapeNote } from "./value.tsx";
 import { FormatChoice, useEditor, ValueField } from "./value-editor.tsx";
-import { writeKey } from "./writes.ts";
+import { useConditionalWrite } from "./writes.ts";
 
 export interface NewKeyProps {
   readonly calls: MemberCalls;
@@ -24,15 +25,18 @@ export function NewKey({ calls, rights, prefix, close, select }: NewKeyProps): J
   const editor = useEditor("");
   const key = unescaped(name);
   const isPermitted = mayChange(rights, key);
-  const run = async (): Promise<void> => {
-    await writeKey(calls, { key, value: editor.value, seenRevision: 0 });
+  const { write, conflict: lastConflict } = useConditionalWrite(calls);
+  const conflict = lastConflict?.key === key ? lastConflict : undefined;
+  const saveOver = (seen: KeyValue | undefined) => async (): Promise<void> => {
+    await write({ key, value: editor.value, seen });
     select(key);
   };
   return (
     <Dialog
       title="Create a key"
       close={close}
-      action={{ label: "Create", run, isDisabled: key === "" || !isPermitted }}
+      action={{ label: "Create", run: saveOver(undefined), isDisabled: key === "" || !isPermitted }}
+      alternative={conflict && { label: "Overwrite", run: saveOver(conflict.found) }}
       settings={<FormatChoice editor={editor} />}
     >
       <label>
@@ -48,6 +52,7 @@ export function NewKey({ calls, rights, prefix, close, select }: NewKeyProps): J
       <EscapeNote typed={name} />
       {key !== "" && !isPermitted && <p class="quiet">You don't have permission to create this key.</p>}
       <ValueField editor={editor} rows={5} />
+      {conflict !== undefined && <ConflictView conflict={conflict} />}
     </Dialog>
   );
 }

@@ -19,9 +19,17 @@ export interface Editor {
   readonly setDraft: (draft: Draft) => void;
 }
 
+/** Holds a draft. While it differs from `initial`, the browser asks before it leaves the page. */
 export function useEditor(initial: Bytes): Editor {
   const [draft, setDraft] = useState(() => draftOf(initial));
   const value = useMemo(() => bytesOfDraft(draft), [draft]);
+  const isChanged = value !== initial;
+  useLayoutEffect(() => {
+    if (!isChanged) return undefined;
+    const askBeforeLeaving = (event: Event): void => event.preventDefault();
+    addEventListener("beforeunload", askBeforeLeaving);
+    return () => removeEventListener("beforeunload", askBeforeLeaving);
+  }, [isChanged]);
   return { draft, value, setDraft };
 }
 
