@@ -1,23 +1,22 @@
 // The root component of the web UI: members, activity, keys, locks and leases.
 import type { JSX } from "preact";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import type { ClusterStatus } from "../../src/server/ui/status.ts";
 import { KeysDialog, type ShortcutList } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
 import { Actions } from "./actions.tsx";
-import { ClusterState } from "./cluster-state.ts";
+import type { ClusterState } from "./cluster-state.ts";
 import { Data } from "./data.tsx";
-import { accessSummary, headlineOf, isMajorityUp } from "./headline.ts";
-import { CallError, MemberCalls } from "./member-calls.ts";
+import { IsPageHidden } from "./dialog.tsx";
+import { accessSummary, headlineOf, isMajorityUp, unresponsiveHeadline } from "./headline.ts";
+import { MemberCalls } from "./member-calls.ts";
 import { Charts } from "./members/charts-panel.tsx";
 import { leaderGapsOf } from "./members/lanes.ts";
 import { Members } from "./members/members.tsx";
-import { ago, pluralize } from "./numbers.ts";
+import { pluralize } from "./numbers.ts";
 import { SignIn } from "./sign-in.tsx";
+import { type Feed, useFeed } from "./use-feed.ts";
 import { usePolled } from "./use-polled.ts";
-
-/** Short enough for a member's failure to appear within a second. */
-const POLL_MS = 400;
 
 const SHORTCUTS: ShortcutList = [
   ["/", "search"],
@@ -29,103 +28,49 @@ const SHORTCUTS: ShortcutList = [
   ["?", "this list"],
 ];
 
-/** The reason why the page is out of date. */
-type FeedProblem = "signed out" | "no response" | undefined;
-
-interface Feed {
-  readonly state: ClusterState;
-  readonly now: number;
-  readonly problem: FeedProblem;
-}
-
-/** Polls the cluster's status while the page is visible. */
-function useFeed(calls: MemberCalls): Feed & { readonly ask: () => Promise<void> } {
-  const [state] = useState(() => new ClusterState());
-  const [feed, setFeed] = useState<Feed>({ state, now: performance.now(), problem: undefined });
-  const pollRef = useRef(async (): Promise<void> => undefined);
-  useEffect(() => {
-    let timer = 0;
-    let isUnmounted = false;
-    let problem: FeedProblem;
-    let latestRequest = 0;
-    const poll = async (): Promise<void> => {
-      clearTimeout(timer);
-      const request = ++latestRequest;
-      try {
-        const answer = await calls.status(state.secondsMissing(performance.now()));
-        if (request !== latestRequest) return;
-        state.add(answer, performance.now());
-        problem = undefined;
-      } catch (error) {
-        // A newer request was sent meanwhile, for example after a sign-in, so this failure is obsolete.
-        if (request !== latestRequest) return;
-        // A slow response must not remove the sign-in form while the user fills it in.
-        if (problem !== "signed out")
-          problem = error instanceof CallError && error.isSignedOut ? "signed out" : "no response";
-      }
-      if (isUnmounted) return;
-      setFeed({ state, now: performance.now(), problem });
-      clearTimeout(timer);
-      if (!document.hidden) timer = window.setTimeout(poll, POLL_MS);
-    };
-    const onVisibilityChange = (): void => void (document.hidden || poll());
-    pollRef.current = poll;
-    document.addEventListener("visibilitychange", onVisibilityChange);
-    void poll();
-    return () => {
-      isUnmounted = true;
-      clearTimeout(timer);
-      document.removeEventListener("visibilitychange", onVisibilityChange);
-    };
-  }, []);
-  return { ...feed, ask: () => pollRef.current() };
-}
-
 export function App(): JSX.Element {
   const [calls] = useState(() => new MemberCalls());
-  const { ask, ...feed } = useFeed(calls);
+  const { ask, reset, state, now, isSignedOut } = useFeed(calls);
   const { areKeysShown, hideKeys } = useShortcuts();
-  const [hasSignedOut, setSignedOut] = useState(false);
-  const { state, problem } = feed;
   const signOut = (): void => {
     calls.signOut();
     history.replaceState(undefined, "", "#");
-    setSignedOut(true);
-    void ask();
+    reset();
   };
-  const onSignedIn = async (): Promise<void> => {
-    await ask();
-    setSignedOut(false);
-  };
-  if (problem === "signed out" || hasSignedOut)
-    return (
-      <>
-        <Bar facts={[]} />
-        <SignIn calls={calls} done={onSignedIn} wasSignedIn={calls.user !== undefined} />
-      </>
-    );
-  if (state.answer === undefined) return <Starting isSilent={problem === "no response"} />;
+  if (state.answer === undefined && !isSignedOut) return <Starting isSilent={state.isOutdated} />;
   return (
     <>
-      <Cluster calls={calls} answer={state.answer} signOut={signOut} {...feed} />
-      {areKeysShown && <KeysDialog keys={SHORTCUTS} onClose={hideKeys} />}
+      {isSignedOut && (
+        <>
+          <Bar facts={[]} />
+          <SignIn calls={calls} done={ask} />
+        </>
+      )}
+      {/* After a token has expired, the page is only hidden, so that the same user can continue with a draft. */}
+      {state.answer !== undefined && (
+        <IsPageHidden.Provider key={calls.session} value={isSignedOut}>
+          <div class="page" hidden={isSignedOut}>
+            <Cluster calls={calls} answer={state.answer} state={state} now={now} signOut={signOut} />
+          </div>
+        </IsPageHidden.Provider>
+      )}
+      {areKeysShown && !isSignedOut && <KeysDialog keys={SHORTCUTS} onClose={hideKeys} />}
     </>
   );
 }
 
-interface ClusterProps extends Feed {
+interface ClusterProps extends Pick<Feed, "state" | "now"> {
   readonly calls: MemberCalls;
   readonly answer: ClusterStatus;
   readonly signOut: () => void;
 }
 
-function Cluster({ calls, answer, state, now, problem, signOut }: ClusterProps): JSX.Element {
+function Cluster({ calls, answer, state, now, signOut }: ClusterProps): JSX.Element {
   const { answer: rights } = usePolled(() => calls.rights());
   const { members } = state;
   const pauses = leaderGapsOf(state, now);
-  const { first, second } =
-    problem === undefined ? headlineOf(members, { pauses, now }) : unresponsiveHeadline(state, now);
-  const isAnswering = problem === undefined;
+  const isAnswering = !state.isOutdated;
+  const { first, second } = isAnswering ? headlineOf(members, { pauses, now }) : unresponsiveHeadline(state, now);
   const hasMajority = isAnswering && isMajorityUp(members);
   const isWritable = answer.isWritable && hasMajority;
   const isRoot = rights?.isRoot === true;
@@ -161,6 +106,7 @@ function Cluster({ calls, answer, state, now, problem, signOut }: ClusterProps):
             rights={rights}
             revision={members.find(({ id }) => id === answer.self)?.figures?.revision ?? 0}
             isWritable={isWritable}
+            isAnswering={isAnswering}
             hasMajority={hasMajority}
             now={now}
           />
@@ -196,14 +142,6 @@ function Starting({ isSilent }: { readonly isSilent: boolean }): JSX.Element {
       </main>
     </>
   );
-}
-
-function unresponsiveHeadline(state: ClusterState, now: number) {
-  const name = state.nameOf(state.answer?.self);
-  return {
-    first: `${name}, which serves this page, is not responding.`,
-    second: `The page was last updated ${ago(now - state.answeredAt)}. Updates resume automatically when ${name} is back.`,
-  };
 }
 
 /** The same page, served by the other members. */

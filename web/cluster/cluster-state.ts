@@ -44,6 +44,9 @@ export interface Span {
 export class ClusterState {
   #answer: ClusterStatus | undefined;
   #answeredAt = 0;
+  #isOutdated = false;
+  #selfName = "";
+  #removedId: string | undefined;
   readonly #runs = new Map<string, Run[]>();
 
   /** The latest status response, if any. */
@@ -55,9 +58,28 @@ export class ClusterState {
     return this.#answeredAt;
   }
 
+  /** Whether the last request failed, so that the current state of the other members is unknown. */
+  get isOutdated(): boolean {
+    return this.#isOutdated;
+  }
+
+  /** The name of the member that serves the page, also after its removal. */
+  get selfName(): string {
+    return this.#selfName || this.nameOf(this.#answer?.self);
+  }
+
+  /** Whether the member that serves the page is known to have been removed from the cluster. */
+  get isSelfRemoved(): boolean {
+    return this.#answer !== undefined && !this.members.some(({ id }) => id === this.#answer?.self);
+  }
+
   get members(): readonly MemberState[] {
-    const members = this.#answer?.members ?? [];
-    return members.map((member) => ({ ...member, heardAt: this.#runs.get(member.id)?.at(-1)?.heardAt }));
+    const members = (this.#answer?.members ?? []).filter(({ id }) => id !== this.#removedId);
+    return members.map((member) => ({
+      ...member,
+      isUp: member.isUp && !(this.#isOutdated && member.id === this.#answer?.self),
+      heardAt: this.#runs.get(member.id)?.at(-1)?.heardAt,
+    }));
   }
 
   /** Looks up a member's name by its id. */
@@ -80,8 +102,19 @@ export class ClusterState {
   add(answer: ClusterStatus, now: number): void {
     this.#answer = answer;
     this.#answeredAt = now;
+    this.#isOutdated = false;
+    this.#selfName = answer.members.find(({ id }) => id === answer.self)?.name ?? this.#selfName;
     for (const { id, figures, ageMs = 0 } of answer.members)
       if (figures !== undefined) this.#addReport(id, figures, now - ageMs);
+  }
+
+  markOutdated(): void {
+    this.#isOutdated = true;
+  }
+
+  /** A member stops when it is removed, so it may never report its own removal. */
+  markRemoved(id: string): void {
+    this.#removedId = id;
   }
 
   /** All runs of a member that the page knows, oldest first. */

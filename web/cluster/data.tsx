@@ -21,11 +21,13 @@ interface DataProps {
   readonly revision: number;
   /** The member accepts writes from the page, and has a majority. */
   readonly isWritable: boolean;
+  readonly isAnswering: boolean;
   readonly hasMajority: boolean;
   readonly now: number;
 }
 
-export function Data({ calls, rights, revision, isWritable, hasMajority, now }: DataProps): JSX.Element {
+export function Data({ calls, rights, revision, isWritable, isAnswering, hasMajority, now }: DataProps): JSX.Element {
+  const staleReason = staleReasonOf({ isAnswering, hasMajority });
   const [keyInUrl, select] = useSelection();
   // The dialogs' state is kept here, so that a draft survives the Back button and a change of permissions.
   const [isCreating, setCreating] = useState(false);
@@ -53,6 +55,7 @@ export function Data({ calls, rights, revision, isWritable, hasMajority, now }: 
         calls={calls}
         rights={rights}
         revision={revision}
+        staleReason={staleReason}
         create={isWritable && mayChangeSomeKey(rights) ? () => setCreating(true) : undefined}
         selected={selected}
         select={select}
@@ -63,7 +66,14 @@ export function Data({ calls, rights, revision, isWritable, hasMajority, now }: 
         setSearch={setSearch}
       />
       {selected === undefined ? (
-        <Live calls={calls} prefix={prefix} mayWatch={mayReadPrefix(rights, prefix)} select={select} />
+        <Live
+          calls={calls}
+          prefix={prefix}
+          revision={revision}
+          staleReason={staleReason}
+          mayWatch={mayReadPrefix(rights, prefix)}
+          select={select}
+        />
       ) : (
         <History
           key={selected}
@@ -71,6 +81,7 @@ export function Data({ calls, rights, revision, isWritable, hasMajority, now }: 
           selected={selected}
           select={select}
           isWritable={isWritable && mayChange(rights, selected)}
+          staleReason={staleReason}
           dialog={keyDialog}
           setDialog={setKeyDialog}
         />
@@ -81,4 +92,12 @@ export function Data({ calls, rights, revision, isWritable, hasMajority, now }: 
       )}
     </section>
   );
+}
+
+function staleReasonOf({
+  isAnswering,
+  hasMajority,
+}: Pick<DataProps, "isAnswering" | "hasMajority">): string | undefined {
+  if (!isAnswering) return "the member does not respond";
+  return hasMajority ? undefined : "the member has lost contact with the majority";
 }

@@ -1,14 +1,17 @@
 // A confirmation dialog. It closes with Escape, and restores the focus.
 //
 // A change cannot be recalled once it has been sent, so the dialog stays open until it can report the outcome.
-import type { ComponentChildren, JSX } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { type ComponentChildren, createContext, type JSX } from "preact";
+import { useContext, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { errorText } from "./error-text.ts";
 import { CallError } from "./member-calls.ts";
 
 const PENDING = "The request is pending, and can no longer be cancelled. Waiting for the cluster's response…";
 const INDETERMINATE =
   "No response arrived, so the outcome is indeterminate. The change may or may not have been applied: check before you retry.";
+
+/** While the page is hidden, its dialogs are closed but keep their state, because a modal dialog blocks all input. */
+export const IsPageHidden = createContext(false);
 
 export interface DialogAction {
   readonly label: string;
@@ -33,8 +36,10 @@ export function Dialog({ title, close, action, alternative, settings, children }
   const element = useRef<HTMLDialogElement>(null);
   const [problem, setProblem] = useState("");
   const [isPending, setPending] = useState(false);
+  const isHidden = useContext(IsPageHidden);
   // A layout effect opens the dialog before the next frame, so that it receives the next keystroke.
   useLayoutEffect(() => {
+    if (isHidden) return undefined;
     const previousFocus = document.activeElement;
     const dialog = element.current;
     dialog?.showModal();
@@ -43,7 +48,7 @@ export function Dialog({ title, close, action, alternative, settings, children }
       dialog?.close();
       if (previousFocus instanceof HTMLElement) previousFocus.focus();
     };
-  }, []);
+  }, [isHidden]);
   const perform = async (chosen: DialogAction | undefined): Promise<void> => {
     if (chosen === undefined || isPending) return;
     // The fields are disabled while the request is pending, so they cannot keep the focus.
@@ -62,7 +67,7 @@ export function Dialog({ title, close, action, alternative, settings, children }
   };
   const onClose = (): void => {
     const dialog = element.current;
-    if (!dialog?.isConnected || dialog.open) return;
+    if (!dialog?.isConnected || dialog.open || isHidden) return;
     // Browsers ignore `preventDefault` for a repeated Escape.
     if (isPending) dialog.showModal();
     else close();

@@ -10,6 +10,7 @@ const TEXTS: readonly (readonly [refusal: RegExp, words: string])[] = [
   [/not enough started members/, "Too few running members would be left for a quorum."],
   [/too many learner members/, "The cluster already has a learner. Promote or remove that learner first."],
   [/permission denied/, "You don't have permission to do this."],
+  [/invalid auth token|user name is empty/, "The request was rejected because you were not signed in. Try again."],
   [/request timed out/, "The cluster did not respond in time."],
   [/no leader/, "The cluster has no leader."],
 ];

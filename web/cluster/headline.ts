@@ -1,6 +1,6 @@
 // The sentences at the top of the page. The first one says how many more failures the cluster tolerates.
 import type { Rights } from "../../src/server/ui/status.ts";
-import type { MemberState } from "./cluster-state.ts";
+import type { ClusterState, MemberState } from "./cluster-state.ts";
 import { mayChangeSomeKey } from "./keys/rights.ts";
 import type { LeaderGap } from "./members/lanes.ts";
 import { ago, duration, inWords, pluralize } from "./numbers.ts";
@@ -13,9 +13,9 @@ export interface Headline {
 /** How many entries a follower may lag before it is reported as catching up. */
 const LAG_MAX = 1000;
 
-/** How many of these voters may fail without losing the quorum. */
-export function toleratedFailures(voters: number): number {
-  return Math.max(0, Math.floor((voters - 1) / 2));
+/** How many more of these voters may fail without losing the quorum. Negative if there is no quorum. */
+export function toleratedFailures(voters: readonly Pick<MemberState, "isUp">[]): number {
+  return voters.filter(({ isUp }) => isUp).length - (Math.floor(voters.length / 2) + 1);
 }
 
 /** For example "no failures", "one failure" or "two failures". */
@@ -25,8 +25,7 @@ export function failuresText(failures: number): string {
 }
 
 export function isMajorityUp(members: readonly MemberState[]): boolean {
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  return 2 * voters.filter(({ isUp }) => isUp).length > voters.length;
+  return toleratedFailures(members.filter(({ isLearner }) => !isLearner)) >= 0;
 }
 
 /** Returns the top bar's summary of whether the user can write, or undefined while the permissions are loading. */
@@ -61,7 +60,7 @@ export function headlineOf(
   const alarm = alarmHeadline(members);
   if (alarm !== undefined) return alarm;
   const leader = findLeader(members);
-  const { first, second } = healthHeadline(voters, { down, majority });
+  const { first, second } = healthHeadline(voters, down);
   if (leader === undefined) {
     const since = pauses.at(-1)?.after === undefined ? pauses.at(-1)?.from : undefined;
     const noLeader = since === undefined ? "no leader" : `had no leader for ${duration(now - since)}`;
@@ -81,6 +80,21 @@ export function headlineOf(
   return { first, second: [second, describeLeadership(members, pauses, now)].filter(Boolean).join(" ") };
 }
 
+/** The headline while the member that serves the page does not respond. */
+export function unresponsiveHeadline(state: ClusterState, now: number): Headline {
+  const name = state.selfName;
+  const updated = `The page was last updated ${ago(now - state.answeredAt)}.`;
+  if (state.isSelfRemoved)
+    return {
+      first: `${name}, which served this page, was removed from the cluster.`,
+      second: `${updated} To continue, open the page of another member.`,
+    };
+  return {
+    first: `${name}, which serves this page, is not responding.`,
+    second: `${updated} If ${name} comes back, the page reconnects automatically.`,
+  };
+}
+
 /** How many committed entries a member lacks, as far as the leader knows. */
 export function lagOf(figures: MemberState["figures"], leader: MemberState | undefined): number {
   return Math.max(0, (leader?.figures?.commitIndex ?? 0) - (figures?.appliedIndex ?? 0));
@@ -88,8 +102,8 @@ export function lagOf(figures: MemberState["figures"], leader: MemberState | und
 
 type QuorumStatus = { readonly down: readonly MemberState[]; readonly majority: number };
 
-function healthHeadline(voters: readonly MemberState[], { down, majority }: QuorumStatus): Headline {
-  const spare = voters.length - down.length - majority;
+function healthHeadline(voters: readonly MemberState[], down: readonly MemberState[]): Headline {
+  const spare = toleratedFailures(voters);
   if (down.length > 0) {
     const first = `${notRespondingText(down)}. Writes still succeed, ${spare === 0 ? "but one more failure would stop them" : `and the cluster now tolerates ${failuresText(spare)}`}.`;
     const advice = down.length === 1 ? `Restart or replace ${namesOf(down)}.` : "Restart or replace the others.";

@@ -67,6 +67,8 @@ export interface JsonRange {
 
 /** A message of a watch. */
 export interface WatchResult {
+  readonly header?: { readonly revision?: string };
+  readonly created?: boolean;
   readonly canceled?: boolean;
   readonly cancel_reason?: string;
   readonly compact_revision?: string;
@@ -105,10 +107,13 @@ export interface RangeQuery {
 export class MemberCalls {
   #token: string | undefined;
   user: string | undefined;
+  /** Changes when one user replaces another. What the page holds for one session must not appear in the next. */
+  session = 0;
 
   async signIn(name: string, password: string): Promise<void> {
     const { token } = await this.call<{ token?: string }>("auth/authenticate", { name, password });
     this.#token = token;
+    if (this.user !== undefined && this.user !== name) this.session++;
     this.user = name;
   }
 

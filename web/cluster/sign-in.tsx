@@ -7,11 +7,14 @@ import { CallError, type MemberCalls } from "./member-calls.ts";
 export interface SignInProps {
   readonly calls: MemberCalls;
   readonly done: () => Promise<void>;
-  readonly wasSignedIn: boolean;
 }
 
-export function SignIn({ calls, done, wasSignedIn }: SignInProps): JSX.Element {
-  const [problem, setProblem] = useState(wasSignedIn ? "You are no longer signed in." : "");
+export function SignIn({ calls, done }: SignInProps): JSX.Element {
+  const [problem, setProblem] = useState(
+    calls.user === undefined
+      ? ""
+      : `You are no longer signed in. To continue where you left off, sign in as ${calls.user}.`,
+  );
   const [isSubmitting, setSubmitting] = useState(false);
   const name = useRef<HTMLInputElement>(null);
   // `autofocus` works only once per document.

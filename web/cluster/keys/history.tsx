@@ -2,19 +2,17 @@
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Bytes } from "../bytes.ts";
-import { errorText } from "../error-text.ts";
 import { useButtonList, useFocusFallback } from "../focus.ts";
-import { CallError, type MemberCalls } from "../member-calls.ts";
+import type { MemberCalls } from "../member-calls.ts";
 import { count, pluralize } from "../numbers.ts";
 import { Changes } from "./changes.tsx";
 import { formatKey } from "./escapes.ts";
 import { Delete, Edit } from "./key-actions.tsx";
 import { followKey, type KeyHistory, type Version } from "./key-history.ts";
+import { keepWatching } from "./reconnect.ts";
 import { displayForms, ValueView } from "./value-view.tsx";
 
 const LISTED_MAX = 100;
-/** The delay before a failed watch is retried. */
-const RETRY_MS = 2000;
 
 export interface KeyDialog {
   readonly key: Bytes;
@@ -26,41 +24,36 @@ interface HistoryProps {
   readonly selected: Bytes;
   readonly select: (key: Bytes | undefined) => void;
   readonly isWritable: boolean;
+  /** Why the member's data may be out of date, or undefined if it is current. */
+  readonly staleReason: string | undefined;
   readonly dialog: KeyDialog | undefined;
   readonly setDialog: (dialog: KeyDialog | undefined) => void;
 }
 
-/** Watches the key's history while the component is mounted. */
-function useHistory(calls: MemberCalls, key: Bytes) {
+/** Watches the key's history. It reconnects when `staleReason` changes, because a connection can break unnoticed. */
+function useHistory(calls: MemberCalls, key: Bytes, staleReason: string | undefined) {
   const [history, setHistory] = useState<KeyHistory>();
-  const [problem, setProblem] = useState("");
+  const [problem, setProblem] = useState<string>();
   useEffect(() => {
-    const controller = new AbortController();
-    let timer = 0;
-    const follow = async (): Promise<void> => {
-      try {
-        const changed = (next: KeyHistory): void => {
-          setHistory(next);
-          setProblem("");
-        };
-        await followKey(calls, key, { signal: controller.signal, changed });
-      } catch (error) {
-        if (controller.signal.aborted) return;
-        setProblem(error instanceof CallError ? errorText(error.message) : "the connection was lost");
-      }
-      if (!controller.signal.aborted) timer = window.setTimeout(follow, RETRY_MS);
+    const changed = (next: KeyHistory): void => {
+      setHistory(next);
+      setProblem(undefined);
     };
-    void follow();
-    return () => {
-      clearTimeout(timer);
-      controller.abort();
-    };
-  }, [key]);
-  return { history, problem };
+    return keepWatching((signal) => followKey(calls, key, { signal, changed }), setProblem);
+  }, [key, staleReason]);
+  return { history, problem: staleReason ?? problem };
 }
 
-export function History({ calls, selected, select, isWritable, dialog, setDialog }: HistoryProps): JSX.Element {
-  const { history, problem } = useHistory(calls, selected);
+export function History({
+  calls,
+  selected,
+  select,
+  isWritable,
+  dialog,
+  setDialog,
+  staleReason,
+}: HistoryProps): JSX.Element {
+  const { history, problem } = useHistory(calls, selected, staleReason);
   /** The selected revision, or undefined to follow the latest one. */
   const [selectedRevision, selectRevision] = useState<number>();
   const [chosenForm, setForm] = useState<string>();
@@ -98,7 +91,9 @@ export function History({ calls, selected, select, isWritable, dialog, setDialog
           ✕
         </button>
       </div>
-      {problem !== "" && <p class="quiet">{history === undefined ? problem : `This may be out of date: ${problem}`}</p>}
+      {problem !== undefined && (
+        <p class="problem">{history === undefined ? problem : `This may be out of date: ${problem}`}</p>
+      )}
       {history !== undefined && newest === undefined && <p class="value-shown quiet">This key doesn't exist.</p>}
       {versions.length > 1 && <Slider versions={versions} shown={shown} show={show} />}
       {shown !== undefined && <ValueView value={value} form={form} />}

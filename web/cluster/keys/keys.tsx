@@ -1,6 +1,6 @@
 // The keys as a tree, with a search for prefixes.
 import type { JSX } from "preact";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Rights } from "../../../src/server/ui/status.ts";
 import type { Bytes } from "../bytes.ts";
 import { errorText } from "../error-text.ts";
@@ -9,17 +9,17 @@ import { type Leases, timeLeft } from "../leases.ts";
 import { CallError, type MemberCalls } from "../member-calls.ts";
 import { count, pluralize } from "../numbers.ts";
 import { formatKey, truncateBytes, unescaped } from "./escapes.ts";
-import { type Level, ROWS, type Row, readLevel } from "./key-tree.ts";
-import { type KeyReader, mayReadPrefix, permittedKeys } from "./rights.ts";
+import { ROWS, type Row } from "./key-tree.ts";
+import { mayReadPrefix, permittedKeys } from "./rights.ts";
+import { useLevels } from "./use-levels.ts";
 import { EscapeNote, KeyName, Value } from "./value.tsx";
-
-/** The minimum interval between reloads. A busy cluster creates a new revision every millisecond. */
-const REFRESH_MS = 2000;
 
 interface KeysProps {
   readonly calls: MemberCalls;
   /** The keys are reloaded when this revision grows. */
   readonly revision: number;
+  /** Why the list may be out of date, or undefined if it is current. */
+  readonly staleReason: string | undefined;
   readonly rights: Rights;
   /** Opens the dialog for a new key. Undefined if the user cannot create one. */
   readonly create: (() => void) | undefined;
@@ -33,81 +33,6 @@ interface KeysProps {
   /** A prefix, with escapes. */
   readonly search: string;
   readonly setSearch: (search: string) => void;
-}
-
-/** The levels that are open, by their prefixes. */
-type Levels = ReadonlyMap<Bytes, Level | CallError>;
-
-/** Loads the expanded levels of the tree, and reloads them when the revision changes. */
-function useLevels(calls: KeyReader, root: Bytes, revision: number) {
-  const [levels, setLevels] = useState<Levels>(new Map());
-  /** The number of rows to load for each open level. */
-  const rowLimits = useRef(new Map<Bytes, number>());
-  const state = useRef({ readAt: Number.NEGATIVE_INFINITY, readRevision: -1, timer: 0, isOpened: false });
-  /** Reads are numbered so that out-of-order responses can be dropped. `shown` holds each level's displayed read. */
-  const reads = useRef({ begun: 0, shown: new Map<Bytes, number>() }).current;
-  const read = async (prefix: Bytes): Promise<void> => {
-    const readId = ++reads.begun;
-    const level = await readLevel(calls, prefix, rowLimits.current.get(prefix)).catch((error: unknown) => {
-      if (error instanceof CallError) return error;
-      throw error;
-    });
-    if (!rowLimits.current.has(prefix) || readId < (reads.shown.get(prefix) ?? 0)) return;
-    reads.shown.set(prefix, readId);
-    setLevels((before) => new Map(before).set(prefix, level));
-  };
-  const open = (prefix: Bytes, rows = ROWS): void => {
-    rowLimits.current.set(prefix, rows);
-    void read(prefix);
-  };
-  const close = (prefix: Bytes): void => {
-    rowLimits.current.delete(prefix);
-    setLevels((before) => new Map([...before].filter(([known]) => known !== prefix)));
-  };
-  useEffect(() => {
-    rowLimits.current = new Map([[root, ROWS]]);
-    const timer = setTimeout(
-      () => {
-        setLevels((before) => new Map([...before].filter(([prefix]) => prefix === root)));
-        void read(root);
-      },
-      root === "" ? 0 : 120,
-    );
-    return () => clearTimeout(timer);
-  }, [root]);
-  // Expand some groups initially, so that the first view includes keys.
-  const top = levels.get("");
-  useEffect(() => {
-    if (state.current.isOpened || top === undefined || top instanceof CallError) return;
-    state.current.isOpened = true;
-    for (const prefix of initiallyOpenGroups(top)) open(prefix);
-  }, [top]);
-  useEffect(() => {
-    const refreshState = state.current;
-    if (revision === refreshState.readRevision) return;
-    const refresh = async (): Promise<void> => {
-      refreshState.readAt = performance.now();
-      refreshState.readRevision = revision;
-      for (const prefix of [...rowLimits.current.keys()]) await read(prefix);
-    };
-    clearTimeout(refreshState.timer);
-    refreshState.timer = window.setTimeout(refresh, Math.max(0, refreshState.readAt + REFRESH_MS - performance.now()));
-  }, [revision]);
-  return { levels, open, close };
-}
-
-const FIRST_ROWS_MAX = 20;
-
-/** The groups that are open initially, limited to what fits on a screen. */
-function initiallyOpenGroups({ rows }: Level): readonly Bytes[] {
-  let freeRows = FIRST_ROWS_MAX - rows.length;
-  const groups = rows.filter((row) => row.type === "group").toSorted((a, b) => b.count - a.count);
-  const opened = groups.filter(({ count: keys }) => {
-    const fits = keys <= freeRows;
-    if (fits) freeRows -= keys;
-    return fits;
-  });
-  return opened.map(({ prefix }) => prefix);
 }
 
 export function Keys(props: KeysProps): JSX.Element {
@@ -205,6 +130,7 @@ export function Keys(props: KeysProps): JSX.Element {
         )}
       </div>
       <EscapeNote typed={search} />
+      {props.staleReason !== undefined && <p class="problem">This list may be out of date: {props.staleReason}.</p>}
       {isEmpty && <Empty prefix={root} isWhole={isWhole} />}
       {!isEmpty && (
         <div class="scroll">

@@ -1,43 +1,36 @@
 // The live changes of all keys with a prefix.
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import { type Bytes, prefixEnd, toBase64 } from "../bytes.ts";
-import { errorText } from "../error-text.ts";
+import { useEffect, useMemo, useState } from "preact/hooks";
+import type { Bytes } from "../bytes.ts";
 import { useButtonList } from "../focus.ts";
-import {
-  CallError,
-  decodeKeyValue,
-  type KeyValue,
-  type MemberCalls,
-  readResults,
-  type WatchResult,
-} from "../member-calls.ts";
+import type { MemberCalls } from "../member-calls.ts";
 import { count } from "../numbers.ts";
 import { formatKey, truncateBytes } from "./escapes.ts";
+import { NO_CHANGES, type PrefixChanges, PrefixWatch } from "./prefix-watch.ts";
+import { keepWatching } from "./reconnect.ts";
 import { KeyName, Value } from "./value.tsx";
 
-const LISTED_EVENTS_MAX = 60;
 /** Updates are batched, because a busy cluster changes faster than the user can read. */
 const SHOW_EVERY_MS = 250;
 
 interface LiveProps {
   readonly calls: MemberCalls;
   readonly prefix: Bytes;
+  /** The member's latest known revision. */
+  readonly revision: number;
+  /** Why the member's data may be out of date, or undefined if it is current. */
+  readonly staleReason: string | undefined;
   /** The user may read every key with the prefix. */
   readonly mayWatch: boolean;
   readonly select: (key: Bytes) => void;
 }
 
-interface KeyEvent {
-  readonly kv: KeyValue;
-  readonly isDeleted: boolean;
-}
-
-export function Live({ calls, prefix, mayWatch, select }: LiveProps): JSX.Element {
+export function Live({ calls, prefix, revision, staleReason, mayWatch, select }: LiveProps): JSX.Element {
   const [isWanted, setOn] = useState(false);
   const isOn = isWanted && mayWatch;
   const list = useButtonList<HTMLOListElement>();
-  const { events, total, problem } = useChanges(calls, isOn ? prefix : undefined);
+  const watch = useMemo(() => (isOn ? new PrefixWatch(calls, prefix, revision) : undefined), [isOn, prefix]);
+  const { events, total, missed, aheadAt = 0, problem = staleReason } = useChanges(watch, staleReason);
   const where = prefix === "" ? "all keys" : formatKey(truncateBytes(prefix, 28));
   return (
     <div class="history">
@@ -60,8 +53,24 @@ export function Live({ calls, prefix, mayWatch, select }: LiveProps): JSX.Elemen
           </button>
         </div>
       )}
-      {problem !== "" && <p class="quiet">{problem}</p>}
-      {isOn && total === 0 && problem === "" && <p class="quiet">Nothing has changed yet.</p>}
+      {isOn && problem !== undefined && (
+        <p class="problem">The watch is interrupted, and will resume automatically: {problem}</p>
+      )}
+      {missed !== undefined && (
+        <p class="problem">
+          Changes in revisions {count(missed.from)} to {count(missed.to)} may have been missed, because they were
+          compacted before the page could read them.
+        </p>
+      )}
+      {aheadAt > revision && (
+        <p class="problem">
+          The member is back at revision {count(revision)}, so changes up to revision {count(aheadAt)} are missed. If
+          the cluster was restored from a backup, start the watch again.
+        </p>
+      )}
+      {isOn && total === 0 && problem === undefined && missed === undefined && (
+        <p class="quiet">Nothing has changed yet.</p>
+      )}
       <ol class="events" {...list}>
         {events.map(({ kv, isDeleted }) => (
           <li key={`${kv.modRevision} ${kv.key}`}>
@@ -81,53 +90,21 @@ export function Live({ calls, prefix, mayWatch, select }: LiveProps): JSX.Elemen
   );
 }
 
-/** Watches a prefix, and returns the latest changes, newest first. An undefined prefix stops the watch. */
-function useChanges(calls: MemberCalls, prefix: Bytes | undefined) {
-  const [seen, setSeen] = useState<{ events: readonly KeyEvent[]; total: number }>({ events: [], total: 0 });
-  const [problem, setProblem] = useState("");
+/** Runs the watch. It reconnects when `staleReason` changes, because a connection can break unnoticed. */
+function useChanges(watch: PrefixWatch | undefined, staleReason: string | undefined): PrefixChanges {
+  const [changes, setChanges] = useState(NO_CHANGES);
   useEffect(() => {
-    setSeen({ events: [], total: 0 });
-    setProblem("");
-    if (prefix === undefined) return undefined;
-    const controller = new AbortController();
-    let pending: KeyEvent[] = [];
-    let pendingCount = 0;
-    const flush = (): void => {
-      if (pending.length === 0) return;
-      const [events, more] = [pending.reverse(), pendingCount];
-      [pending, pendingCount] = [[], 0];
-      setSeen((before) => ({
-        events: [...events, ...before.events].slice(0, LISTED_EVENTS_MAX),
-        total: before.total + more,
-      }));
-    };
-    const timer = setInterval(flush, SHOW_EVERY_MS);
-    const watch = async (): Promise<void> => {
-      const range = { key: toBase64(prefix === "" ? "\0" : prefix), range_end: toBase64(prefixEnd(prefix)) };
-      for await (const result of readResults<WatchResult>(
-        await calls.open("watch", { create_request: range }, controller.signal),
-      )) {
-        if (result.canceled) throw new CallError(403, result.cancel_reason ?? "the member canceled the watch");
-        const events = result.events ?? [];
-        pendingCount += events.length;
-        pending = [
-          ...pending,
-          ...events.map(({ type, kv = {} }) => ({ kv: decodeKeyValue(kv), isDeleted: type === "DELETE" })),
-        ];
-        pending = pending.slice(-LISTED_EVENTS_MAX);
-      }
-      throw new CallError(0, "the member has closed the connection");
-    };
-    watch().catch((error: unknown) => {
-      if (!controller.signal.aborted)
-        setProblem(
-          `The watch has ended: ${error instanceof CallError ? errorText(error.message) : "the connection was lost"}`,
-        );
-    });
+    setChanges(watch?.changes ?? NO_CHANGES);
+    if (watch === undefined) return undefined;
+    const timer = setInterval(() => setChanges(watch.changes), SHOW_EVERY_MS);
+    const stop = keepWatching(
+      (signal) => watch.run(signal),
+      (reason) => watch.interrupted(reason),
+    );
     return () => {
       clearInterval(timer);
-      controller.abort();
+      stop();
     };
-  }, [prefix]);
-  return { ...seen, problem };
+  }, [watch, staleReason]);
+  return changes;
 }

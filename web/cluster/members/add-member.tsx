@@ -5,7 +5,7 @@ import { toListenUrl } from "../../../src/base/index.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { Dialog } from "../dialog.tsx";
 import type { MemberCalls } from "../member-calls.ts";
-import { Tolerance } from "./member-actions.tsx";
+import { Tolerance } from "./tolerance.tsx";
 
 interface AddMemberProps {
   readonly calls: MemberCalls;
@@ -20,7 +20,7 @@ export function AddMember({ calls, state, close, added }: AddMemberProps): JSX.E
   const [isLearner, setLearner] = useState(true);
   const peerUrl = url.trim();
   const isValid = /^https?:\/\/[^/]+:\d+\/?$/.test(peerUrl);
-  const voters = state.members.filter((member) => !member.isLearner).length;
+  const voters = state.members.filter((member) => !member.isLearner);
   const run = async (): Promise<void> => {
     await calls.call("cluster/member/add", { peerURLs: [peerUrl], isLearner });
     added(startCommand(state, peerUrl));
@@ -37,6 +37,11 @@ export function AddMember({ calls, state, close, added }: AddMemberProps): JSX.E
           autofocus
         />
       </label>
+      {peerUrl !== "" && !isValid && (
+        <p class="quiet">
+          The URL must begin with http:// or https:// and end with a port, as in http://10.0.0.4:2380.
+        </p>
+      )}
       <label class="option">
         <input
           type="checkbox"
@@ -45,7 +50,9 @@ export function AddMember({ calls, state, close, added }: AddMemberProps): JSX.E
         />
         <span>Add as a learner, which receives all data but does not vote until you promote it.</span>
       </label>
-      {!isLearner && <Tolerance before={voters} after={voters + 1} />}
+      {!isLearner && (
+        <Tolerance before={voters} after={[...voters, { isUp: false }]} started={[...voters, { isUp: true }]} />
+      )}
     </Dialog>
   );
 }

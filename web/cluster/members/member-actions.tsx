@@ -3,9 +3,9 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ClusterState, MemberState } from "../cluster-state.ts";
 import { Dialog } from "../dialog.tsx";
-import { failuresText, findLeader, toleratedFailures } from "../headline.ts";
+import { findLeader } from "../headline.ts";
 import type { MemberCalls } from "../member-calls.ts";
-import { pluralize } from "../numbers.ts";
+import { Tolerance } from "./tolerance.tsx";
 
 interface MemberActionsProps {
   readonly calls: MemberCalls;
@@ -20,14 +20,19 @@ export function MemberActions({ calls, state, member, close }: MemberActionsProp
   const { members } = state;
   const [chosen, choose] = useState<ActionKind>();
   const voters = members.filter(({ isLearner }) => !isLearner);
+  const otherVoters = voters.filter((voter) => voter.id !== member.id);
   const leader = findLeader(members);
   const id = BigInt(`0x${member.id}`).toString();
   const name = member.name || "the new member";
   const mayLead = member.isUp && !member.isLearner && member.id !== leader?.id;
+  const remove = async (): Promise<void> => {
+    await calls.call("cluster/member/remove", { ID: id });
+    state.markRemoved(member.id);
+  };
   const actions: Readonly<Record<ActionKind, { readonly label: string; readonly run: () => Promise<void> }>> = {
     lead: { label: `Make ${name} the leader`, run: () => calls.moveLeader(id) },
     promote: { label: `Promote ${name}`, run: () => calls.call("cluster/member/promote", { ID: id }) },
-    remove: { label: `Remove ${name}`, run: () => calls.call("cluster/member/remove", { ID: id }) },
+    remove: { label: `Remove ${name}`, run: remove },
   };
   const option = (kind: ActionKind, text: string): JSX.Element => (
     <label class="option">
@@ -53,27 +58,14 @@ export function MemberActions({ calls, state, member, close }: MemberActionsProp
         {members.length > 1 &&
           option("remove", "Remove this member from the cluster. It cannot rejoin with its current data.")}
       </div>
-      {chosen === "promote" && <Tolerance before={voters.length} after={voters.length + 1} />}
-      {chosen === "remove" && !member.isLearner && <Tolerance before={voters.length} after={voters.length - 1} />}
+      {chosen === "promote" && <Tolerance before={voters} after={[...otherVoters, member]} />}
+      {chosen === "remove" && !member.isLearner && <Tolerance before={voters} after={otherVoters} />}
+      {chosen === "remove" && member.id === state.answer?.self && (
+        <p class="problem">
+          {name} serves this page, which stops working when {name} is removed. You will have to open the page of another
+          member.
+        </p>
+      )}
     </Dialog>
-  );
-}
-
-/** The tolerated failures before and after. */
-export function Tolerance({ before, after }: { readonly before: number; readonly after: number }): JSX.Element {
-  const row = (when: string, voters: number): JSX.Element => (
-    <tr>
-      <th scope="row">{when}</th>
-      <td>{pluralize(voters, "voting member")}</td>
-      <td>tolerates {failuresText(toleratedFailures(voters))}</td>
-    </tr>
-  );
-  return (
-    <table class="tolerance">
-      <tbody>
-        {row("Now", before)}
-        {row("Afterwards", after)}
-      </tbody>
-    </table>
   );
 }

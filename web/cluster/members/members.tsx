@@ -48,17 +48,17 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
                     title={`Change ${member.name || "the new member"}`}
                     onClick={() => setSelectedId(member.id)}
                   >
-                    <Label member={member} />
+                    <Label member={member} isOutdated={state.isOutdated} />
                   </button>
                 ) : (
-                  <Label member={member} />
+                  <Label member={member} isOutdated={state.isOutdated} />
                 )}
               </th>
-              {member.isUp && member.figures !== undefined ? (
+              {member.isUp && member.figures !== undefined && !state.isOutdated ? (
                 <StatusCells member={member} leader={leader} state={state} />
               ) : (
                 <td colSpan={4} class="silent">
-                  {noReportText(member, now)}
+                  {state.isOutdated ? outdatedText(member, now) : noReportText(member, now)}
                 </td>
               )}
             </tr>
@@ -72,7 +72,8 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
   );
 }
 
-function Label({ member: { name, isUp, figures, isLearner } }: { readonly member: MemberState }): JSX.Element {
+function Label({ member, isOutdated }: { readonly member: MemberState; readonly isOutdated: boolean }): JSX.Element {
+  const { name, isUp, figures, isLearner } = member;
   if (name === "")
     return (
       <div class="member" data-colour="0">
@@ -88,8 +89,9 @@ function Label({ member: { name, isUp, figures, isLearner } }: { readonly member
         <MemberLabel name={name} role={DOWN} term={undefined} />
       </div>
     );
-  const role = isLearner ? "learner" : figures?.standing.role;
-  return <MemberLabel name={name} role={role} term={figures?.standing.term} />;
+  const standing = isOutdated ? undefined : figures?.standing;
+  const role = isLearner ? "learner" : standing?.role;
+  return <MemberLabel name={name} role={role} term={standing?.term} />;
 }
 
 function StatusCells({
@@ -125,6 +127,11 @@ function StatusCells({
 
 function firstAddress(urls: readonly string[]): string {
   return (urls[0] ?? "").replace(/^https?:\/\//, "");
+}
+
+function outdatedText({ heardAt }: MemberState, now: number): string {
+  const seen = heardAt === undefined ? "" : ` Last seen ${ago(now - heardAt)}.`;
+  return `Its current state is unknown.${seen}`;
 }
 
 function noReportText({ name, isUp, heardAt, clientUrls, peerUrls }: MemberState, now: number): string {
