@@ -12,7 +12,7 @@ import { NewKey } from "./keys/new-key.tsx";
 import { mayChange, mayChangeSomeKey, mayReadPrefix } from "./keys/rights.ts";
 import { LeasesPanel } from "./leases-panel.tsx";
 import type { MemberCalls } from "./member-calls.ts";
-import { usePolled } from "./use-polled.ts";
+import { useLeases } from "./use-leases.ts";
 import { useSelection } from "./use-selection.ts";
 
 interface DataProps {
@@ -37,11 +37,8 @@ export function Data({ calls, rights, revision, isWritable, isAnswering, hasMajo
   const prefix = unescaped(search);
   /** The leases of the listed keys. */
   const listedLeaseIds = useRef<readonly string[]>([]);
-  const polled = usePolled(
-    async () => ({ ...(await calls.leases(listedLeaseIds.current)), receivedAt: performance.now() }),
-    hasMajority,
-  );
-  const leases = polled.error === undefined ? polled.answer : undefined;
+  const polled = useLeases(calls, listedLeaseIds, hasMajority);
+  const leases = isAnswering && polled.error === undefined ? polled.answer : undefined;
   const area = useRef<HTMLElement>(null);
   // The middle panel is replaced when a key is selected in it, or closed.
   useFocusFallback(area, () => {
@@ -86,7 +83,12 @@ export function Data({ calls, rights, revision, isWritable, isAnswering, hasMajo
           setDialog={setKeyDialog}
         />
       )}
-      <LeasesPanel leases={leases} error={polled.error} now={now} select={select} />
+      <LeasesPanel
+        leases={leases}
+        problem={isAnswering ? polled.error?.message : staleReason}
+        now={now}
+        select={select}
+      />
       {isCreating && (
         <NewKey calls={calls} rights={rights} prefix={search} close={() => setCreating(false)} select={select} />
       )}

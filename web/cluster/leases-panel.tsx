@@ -1,14 +1,13 @@
 // The panel that lists locks, elections and leases, with their holders and remaining TTLs. The member's response lists
 // locks and elections together, in the field `contests`.
 import type { JSX } from "preact";
-import type { Excerpt, ListedLease, LockOrElection } from "../../src/server/ui/status.ts";
+import type { Contender, Excerpt, ListedLease, LockOrElection } from "../../src/server/ui/status.ts";
 import { type Bytes, bytesOf, textOf } from "./bytes.ts";
 import { errorText } from "./error-text.ts";
 import { useButtonList } from "./focus.ts";
 import { formatKey, truncateBytes } from "./keys/escapes.ts";
 import { Escaped, KeyName } from "./keys/value.tsx";
 import { emptyListText, type Leases, secondsLeft, timeLeft } from "./leases.ts";
-import type { CallError } from "./member-calls.ts";
 import { count } from "./numbers.ts";
 
 const HOLDER_BYTES_MAX = 80;
@@ -22,17 +21,18 @@ interface LeaseViewProps {
 
 type LeasesProps = Omit<LeaseViewProps, "leases"> & {
   readonly leases: Leases | undefined;
-  readonly error: CallError | undefined;
+  /** Why the leases are unavailable. */
+  readonly problem: string | undefined;
 };
 
-export function LeasesPanel({ leases, error, ...rest }: LeasesProps): JSX.Element {
+export function LeasesPanel({ leases, problem, ...rest }: LeasesProps): JSX.Element {
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, and may have no button
     <section class="leases" aria-label="Locks and leases" tabIndex={0}>
       {leases === undefined ? (
         <>
           <h2>Locks and leases</h2>
-          <p class="quiet">{error === undefined ? "Reading" : `Unknown: ${errorText(error.message)}`}</p>
+          <p class="quiet">{problem === undefined ? "Reading" : `Unknown: ${errorText(problem)}`}</p>
         </>
       ) : (
         <>
@@ -71,13 +71,14 @@ function LocksAndElections({ leases, now }: LeaseViewProps): JSX.Element {
 }
 
 function LockRow({
-  contest: { name, holder, blockedBy, waiting },
+  contest: { name, holder, blockedBy, waiting, waiters },
   leases,
   now,
 }: Omit<LeaseViewProps, "select"> & { readonly contest: LockOrElection }): JSX.Element {
   const lease = holder?.lease ?? "";
   const granted = leases.times[lease]?.grantedSeconds;
-  const remainingFraction = granted && Math.min(1, (secondsLeft(leases, lease, now) ?? 0) / granted);
+  const seconds = secondsLeft(leases, lease, now);
+  const remainingFraction = granted && seconds && Math.min(1, seconds / granted);
   return (
     <li>
       <div class="line">
@@ -103,12 +104,22 @@ function LockRow({
           <div style={{ width: `${remainingFraction * 100}%` }} />
         </div>
       )}
+      {waiters.length > 0 && (
+        <ol class="waiters" aria-label="Waiting, in order">
+          {waiters.map((waiter) => (
+            <li key={waiter.lease}>
+              <code>{waiterName(waiter)}</code>
+            </li>
+          ))}
+        </ol>
+      )}
+      {waiting > waiters.length && <p class="quiet">and {count(waiting - waiters.length)} more</p>}
     </li>
   );
 }
 
 /** Shows a lock holder or an election leader. A value that is empty or has a `holder` field indicates a lock. */
-function Holder({ lease, value }: NonNullable<LockOrElection["holder"]>): JSX.Element {
+function Holder({ lease, value }: Contender): JSX.Element {
   const name = parseHolderName(value.bytes);
   if (name === undefined && value.bytes !== "")
     return (
@@ -125,6 +136,13 @@ function Holder({ lease, value }: NonNullable<LockOrElection["holder"]>): JSX.El
       <code class="who">{name === undefined ? lease : formatKey(truncateBytes(bytesOf(name), HOLDER_BYTES_MAX))}</code>
     </>
   );
+}
+
+/** The client's identity, a candidate's value, or else the lease. */
+function waiterName({ lease, value }: Contender): string {
+  const name = parseHolderName(value.bytes);
+  const bytes = name === undefined ? value.bytes : bytesOf(name);
+  return bytes === "" ? `lease ${lease}` : formatKey(truncateBytes(bytes, HOLDER_BYTES_MAX));
 }
 
 /** Keelson's clients store the holder's identity in a lock's value. */

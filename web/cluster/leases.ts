@@ -5,10 +5,13 @@ export interface Leases extends LeaseOverview {
   readonly receivedAt: number;
 }
 
-/** Returns a lease's remaining TTL in seconds, or undefined if the leader has not reported it. */
+/**
+ * Returns a lease's remaining TTL in seconds, counted down from the last report. Returns undefined if there is no
+ * report, or if the countdown has ended: the lease may have been renewed, and only the next report can tell.
+ */
 export function secondsLeft({ times, receivedAt }: Leases, lease: string, now: number): number | undefined {
-  const time = times[lease];
-  return time && Math.max(0, Math.round(time.remainingSeconds - Math.max(0, now - receivedAt) / 1000));
+  const seconds = (times[lease]?.remainingSeconds ?? 0) - Math.floor(Math.max(0, now - receivedAt) / 1000);
+  return seconds > 0 ? seconds : undefined;
 }
 
 export function timeLeft(leases: Leases | undefined, lease: string, now: number): string | undefined {

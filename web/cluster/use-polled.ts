@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { CallError } from "./member-calls.ts";
 
-const POLL_INTERVAL_MS = 4000;
+export const POLL_INTERVAL_MS = 4000;
 const RETRY_MS = 1000;
 
 export interface Polled<Answer> {
@@ -12,8 +12,18 @@ export interface Polled<Answer> {
   readonly error?: CallError;
 }
 
-/** Polls with the most recently passed `request` function. A change of `trigger` causes an immediate request. */
-export function usePolled<Answer>(request: () => Promise<Answer>, trigger?: unknown): Polled<Answer> {
+interface PollOptions<Answer> {
+  /** A change of this value causes an immediate request. */
+  readonly trigger?: unknown;
+  /** The pause after a response. Default: POLL_INTERVAL_MS. */
+  readonly pauseMsAfter?: (answer: Answer) => number;
+}
+
+/** Polls with the most recently passed `request` function. */
+export function usePolled<Answer>(
+  request: () => Promise<Answer>,
+  { trigger, pauseMsAfter }: PollOptions<Answer> = {},
+): Polled<Answer> {
   const [polled, setPolled] = useState<Polled<Answer>>({});
   const latestRequest = useRef(request);
   latestRequest.current = request;
@@ -26,7 +36,7 @@ export function usePolled<Answer>(request: () => Promise<Answer>, trigger?: unkn
         if (!document.hidden) {
           const answer = await latestRequest.current();
           if (!isCancelled) setPolled({ answer });
-          pauseMs = POLL_INTERVAL_MS;
+          pauseMs = pauseMsAfter?.(answer) ?? POLL_INTERVAL_MS;
         }
       } catch (error) {
         if (!(error instanceof CallError)) throw error;

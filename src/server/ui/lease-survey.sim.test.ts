@@ -2,7 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runAllSteps, type Steps } from "../../base/index.ts";
 import { MemoryEngine, Store } from "../../db/mvcc/index.ts";
-import { describeLease, LEASES_LISTED_MAX, LOCKS_LISTED_MAX, rankLeases, surveyLocks } from "./lease-survey.ts";
+import {
+  describeLease,
+  LEASES_LISTED_MAX,
+  LOCKS_LISTED_MAX,
+  rankLeases,
+  surveyLocks,
+  WAITERS_LISTED_MAX,
+} from "./lease-survey.ts";
 
 function put(store: Store, key: string, lease: bigint, value = ""): void {
   if (lease !== 0n && store.lease(lease) === undefined) store.apply({ type: "lease-grant", id: lease, ttlSeconds: 60 });
@@ -57,6 +64,24 @@ test("older data and nested locks do not hide a holder that uses Keelson's clien
   put(store, "deploy/9", 9n, '{"holder":"web-1:4711"}');
   enter(store, "deploy", 1n);
   assert.deepEqual(locksIn(store), ["deploy: 9 +1", "deploy/staging: 3 +0"]);
+});
+
+test("the first waiters are listed in the order of their arrival, without unrelated keys", () => {
+  const store = new Store(new MemoryEngine());
+  const leases = Array.from({ length: 30 }, (_, place) => BigInt(100 - place));
+  put(store, "blocked/settings", 0n);
+  for (const name of ["blocked", "mixed", "mixed/nested"]) enter(store, name, ...leases.slice(0, 3));
+  for (const name of ["blocked", "mixed", "mixed/nested"]) enter(store, name, ...leases.slice(3));
+  const from = (place: number) => leases.slice(place, place + WAITERS_LISTED_MAX).map((id) => id.toString(16));
+  const { listed } = runAllSteps(surveyLocks(store, () => true));
+  assert.deepEqual(
+    listed.map(({ waiting, waiters }) => [waiting, waiters.map(({ lease }) => lease)]),
+    [
+      [30, from(0)],
+      [29, from(1)],
+      [29, from(1)],
+    ],
+  );
 });
 
 test("contenders are recognized by decimal, padded and unsigned lease ids", () => {

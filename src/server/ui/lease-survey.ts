@@ -8,10 +8,11 @@ import {
   type StoredKeyValue,
   type StoreReader,
 } from "../../db/mvcc/index.ts";
-import type { Excerpt, ListedLease, LockOrElection } from "./status.ts";
+import type { Contender, Excerpt, ListedLease, LockOrElection } from "./status.ts";
 
 export const LOCKS_LISTED_MAX = 50;
 export const LEASES_LISTED_MAX = 30;
+export const WAITERS_LISTED_MAX = 20;
 const EXCERPT_BYTES_MAX = 1024;
 /** A step of this many items takes about a millisecond. */
 const ITEMS_PER_STEP = 1000;
@@ -105,31 +106,52 @@ function* describeLockQueue(store: StoreReader, queue: Queue): Steps<readonly Lo
   yield;
   const { prefix, keys } = queue;
   const range = { key: Buffer.from(prefix, "latin1"), rangeEnd: Buffer.from(prefixRangeEnd(prefix), "latin1") };
-  const found = yield* store.ranging({ ...range, sortTarget: "create", sortOrder: "ascend", limit: 1 });
-  const [oldest] = isRefused(found) ? [] : found.kvs;
+  const limit = 1 + WAITERS_LISTED_MAX;
+  const found = yield* store.ranging({ ...range, sortTarget: "create", sortOrder: "ascend", limit });
+  const kvs = isRefused(found) ? [] : found.kvs;
+  const [oldest] = kvs;
   if (oldest === undefined) return [];
-  const oldestKey = Buffer.from(oldest.key).toString("latin1");
-  const isOldestUnrelated = prefixOfContender(oldestKey, oldest.lease) !== prefix;
-  const first = isOldestUnrelated ? yield* oldestContender(store, queue) : oldest;
+  const isContender = (kv: StoredKeyValue): boolean => prefixOfContender(keyOf(kv), kv.lease) === prefix;
+  const contenders = (kvs.every(isContender) ? kvs : yield* oldestContenders(store, queue, limit)).map(contenderOf);
+  const [first, ...waiters] = contenders;
   if (first === undefined) return [];
   const name = excerptOf(prefix.slice(0, -1));
-  if (isOldestUnrelated && first.value.length === 0)
-    return [{ name, waiting: keys.length, blockedBy: excerptOf(oldestKey) }];
-  const value = excerptOf(Buffer.from(first.value).toString("latin1"));
-  return [{ name, waiting: keys.length - 1, holder: { lease: first.lease.toString(16), value } }];
+  if (!isContender(oldest) && first.value.bytes === "")
+    return [
+      {
+        name,
+        waiting: keys.length,
+        waiters: contenders.slice(0, WAITERS_LISTED_MAX),
+        blockedBy: excerptOf(keyOf(oldest)),
+      },
+    ];
+  // Clients may have joined the queue since its keys were counted.
+  return [{ name, waiting: Math.max(keys.length - 1, waiters.length), waiters, holder: first }];
 }
 
-/** Reads the keys of a queue, and returns the oldest key that is still a contender. */
-function* oldestContender(store: StoreReader, { prefix, keys }: Queue): Steps<StoredKeyValue | undefined> {
-  let oldest: StoredKeyValue | undefined;
+/** Reads the keys of a queue, and returns the oldest keys that are still contenders, oldest first. */
+function* oldestContenders(
+  store: StoreReader,
+  { prefix, keys }: Queue,
+  limit: number,
+): Steps<readonly StoredKeyValue[]> {
+  const oldest = new TopItems<StoredKeyValue>(limit, (a, b) => a.createRevision - b.createRevision);
   for (const [index, key] of keys.entries()) {
     if (index % READS_PER_STEP === 0) yield;
     const found = yield* store.ranging({ key: Buffer.from(key, "latin1") });
     const [kv] = isRefused(found) ? [] : found.kvs;
-    if (kv === undefined || prefixOfContender(key, kv.lease) !== prefix) continue;
-    if (oldest === undefined || kv.createRevision < oldest.createRevision) oldest = kv;
+    if (kv !== undefined && prefixOfContender(key, kv.lease) === prefix) oldest.offer(kv);
   }
-  return oldest;
+  return oldest.take();
+}
+
+function keyOf({ key }: StoredKeyValue): string {
+  return Buffer.from(key).toString("latin1");
+}
+
+function contenderOf({ lease, value }: StoredKeyValue): Contender {
+  const beginning = Buffer.from(value.subarray(0, EXCERPT_BYTES_MAX + 1));
+  return { lease: lease.toString(16), value: excerptOf(beginning.toString("latin1")) };
 }
 
 /** The end of the range of a prefix that ends with a slash. */

@@ -123,9 +123,17 @@ export interface LeaseOverview {
 export interface LockOrElection {
   readonly name: Excerpt;
   readonly waiting: number;
-  readonly holder?: { readonly lease: string; readonly value: Excerpt };
+  /** The first of the waiting clients, in the order in which they will acquire the lock. */
+  readonly waiters: readonly Contender[];
+  readonly holder?: Contender;
   /** An unrelated older key under the same prefix, for which the first contender waits, as etcd's lock clients do. */
   readonly blockedBy?: Excerpt;
+}
+
+/** A client that holds a lock or waits for it: its lease, and the value of its key. */
+export interface Contender {
+  readonly lease: string;
+  readonly value: Excerpt;
 }
 
 export interface ListedLease {
