@@ -242,7 +242,8 @@ function recordingOf(state: ClusterState, { lanes, scale }: { lanes: Lanes; scal
   }
   recording.add({
     type: "annotation",
-    at: scale.to - scale.from,
+    // The lanes end at the last event, so they stop where the page lost contact with its member.
+    at: Math.max(0, (state.isOutdated ? state.answeredAt : scale.to) - scale.from),
     text: `as seen by ${state.nameOf(state.answer?.self)}`,
   });
   return recording;

@@ -20,7 +20,7 @@ function laneOf(state: ClusterState, { id, isUp, now }: { id: string; isUp: bool
   for (const run of runs) {
     const begin = run.standings[0]?.at ?? run.heardAt;
     const isLast = run === runs.at(-1);
-    const end = isLast && isUp && !state.isOutdated ? now : run.heardAt;
+    const end = isLast && isUp ? now : run.heardAt;
     // A member that begins in term 0 is new: it wasn't down before.
     const isNew = run.standings[0]?.term === 0;
     const before = isNew ? [] : seenByOthers(state, id, { from: coveredUntil, to: begin });
@@ -116,7 +116,7 @@ export function leaderGapsOf(state: ClusterState, now: number): readonly LeaderG
       });
     last = last === undefined || lead.to >= last.to || lead.term > last.term ? lead : last;
   }
-  if (last !== undefined && last.to < now && !state.isOutdated)
+  if (last !== undefined && last.to < now)
     gaps.push({ from: last.to, to: now, before: last.id, after: undefined, term: undefined });
   return gaps;
 }
