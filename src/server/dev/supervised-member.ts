@@ -1,4 +1,4 @@
-// A member in its own process, restarted whenever it exits without having been stopped.
+// A member in its own process, restarted whenever it exits without having been stopped or removed.
 import { type ChildProcess, fork } from "node:child_process";
 import { type MemberEvent, OWNED_ENV_VAR, parseMemberEvent } from "../process/parent.ts";
 
@@ -30,7 +30,8 @@ export class SupervisedMember {
   #restart: NodeJS.Timeout | undefined;
   #failedStarts = 0;
   #wasEverReady = false;
-  #stopping = false;
+  /** Whether the member was stopped or removed from its cluster, and is therefore not restarted. */
+  #isFinished = false;
 
   /** Starts `keelson serve` with these flags. */
   constructor(flags: readonly string[], listener: SupervisionListener) {
@@ -45,7 +46,7 @@ export class SupervisedMember {
 
   /** Stops the member with SIGTERM, or with SIGKILL after a timeout. Resolves when the process has exited. */
   async stop(): Promise<void> {
-    this.#stopping = true;
+    this.#isFinished = true;
     clearTimeout(this.#restart);
     const child = this.#child;
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
@@ -74,6 +75,7 @@ export class SupervisedMember {
     child.on("message", (message) => {
       const event = parseMemberEvent(message);
       if (event === undefined) return;
+      if (event.type === "removed") this.#isFinished = true;
       if (event.type === "ready") {
         this.#failedStarts = 0;
         this.#wasEverReady = true;
@@ -81,7 +83,7 @@ export class SupervisedMember {
       this.#listener.event(event);
     });
     child.once("close", (code, signal) => {
-      if (this.#stopping) return;
+      if (this.#isFinished) return;
       const isUsageError = code === USAGE_EXIT_STATUS && !this.#wasEverReady;
       if (isUsageError || this.#failedStarts >= FAILED_STARTS_MAX) this.#listener.gaveUp(stderr.trim());
       else this.#scheduleRestart(signal === null ? `exited with status ${code}` : `was killed by ${signal}`);

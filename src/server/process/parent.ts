@@ -7,6 +7,7 @@ const eventSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("started"), member: z.string(), clientPorts: z.array(z.number()) }),
   z.object({ type: z.literal("leader"), member: z.string(), term: z.number() }),
   z.object({ type: z.literal("ready") }),
+  z.object({ type: z.literal("removed") }),
 ]);
 
 /** `member` is a hexadecimal ID. In a "leader" event, "0" means that there is no leader. */
@@ -26,6 +27,7 @@ export function eventsToParent(): ServerEvents {
     started: (member, clientPorts) => send({ type: "started", member, clientPorts: [...clientPorts] }),
     leader: (member, term) => send({ type: "leader", member, term }),
     ready: () => send({ type: "ready" }),
+    removed: () => send({ type: "removed" }),
   };
 }
 

@@ -11,6 +11,9 @@ type Ids = Pick<MemberIdentity, "memberId" | "clusterId">;
 
 export class DataLossError extends ServerConfigError {}
 
+/** The member cannot start because its cluster has removed it. Any data that it still has is of no use. */
+export class RemovedMemberError extends DataLossError {}
+
 /**
  * Creates an error that explains what happened and what to do. "published" means that the cluster has recorded the
  * member's client URLs, which proves that the member has run before.
@@ -18,10 +21,12 @@ export class DataLossError extends ServerConfigError {}
 export function dataLossError({ memberId, clusterId }: Ids, state: "published" | "removed"): ServerConfigError {
   const member = idText(memberId);
   const cluster = idText(clusterId);
+  if (state === "removed")
+    return new RemovedMemberError(
+      `member ${member} was removed from cluster ${cluster}; add it again (keelson member add), and start it with --initial-cluster-state=existing`,
+    );
   return new DataLossError(
-    state === "removed"
-      ? `member ${member} was removed from cluster ${cluster}; add it again (keelson member add), and start it with --initial-cluster-state=existing`
-      : `member ${member} has already been bootstrapped in cluster ${cluster}, but its data directory is empty, so it has lost its votes and log. Replace it: keelson member remove ${member}, keelson member add, then start with --initial-cluster-state=existing`,
+    `member ${member} has already been bootstrapped in cluster ${cluster}, but its data directory is empty, so it has lost its votes and log. Replace it: keelson member remove ${member}, keelson member add, then start with --initial-cluster-state=existing`,
   );
 }
 

@@ -14,7 +14,7 @@ export {
 export { ANNOUNCE_PATH, JOIN_PATH, type PeerAccess, requestJoin } from "../peers/index.ts";
 export type { StorageAdapters } from "../storage/storage-adapters.ts";
 export type { UndecidedCause } from "./auto-start.ts";
-export { DataLossError } from "./data-loss.ts";
+export { DataLossError, RemovedMemberError } from "./data-loss.ts";
 export { type OpenedMember, openMember } from "./open-member.ts";
 export { mayCompactUnderPressure } from "./pressure-marks.ts";
 export { runAndRejoin } from "./rejoin.ts";

@@ -1,7 +1,7 @@
 // `keelson dev`: three members that come back when they are killed, and do not outlive the command.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
@@ -41,6 +41,31 @@ test("keelson dev restarts a killed member with its data, and stops cleanly on S
   const elsewhere = new DevProcess(dev.directory, { flags: ["--base-port=1000"] });
   assert.equal(await elsewhere.ended(), 2);
   assert.match(elsewhere.output, /uses the ports \d+, \d+, \d+; start it without --base-port and --ports/);
+});
+
+test("keelson dev keeps running the other members after one is removed, also after a restart", async () => {
+  await using dev = await DevProcess.start();
+  await dev.prints(/Ctrl-C stops/, { on: "output" });
+  const [, ...endpoints] = dev.clientUrls;
+  await using client = new Client({ endpoints });
+  const m1 = (await client.cluster.members()).find(({ name }) => name === "m1") ?? assert.fail();
+  await eventually("m1 is removed", () => client.cluster.remove(m1.id));
+  await dev.prints(/m1 was removed from the cluster/, { on: "output" });
+  await processesExit(dev.memberPids.slice(0, 1));
+  await client.put("a", "1");
+  assert.equal(await dev.stop("SIGINT"), 0);
+  assert.doesNotMatch(dev.output, /restarting|cannot start/);
+
+  for (const isEmptied of [false, true]) {
+    if (isEmptied) rmSync(path.join(dev.directory, "m1", "member"), { recursive: true });
+    await using again = new DevProcess(dev.directory);
+    await again.prints(/Ctrl-C stops/, { on: "output" });
+    assert.match(again.output, /m1 was removed from the cluster/);
+    assert.ok(again.output.includes(`See the cluster:  ${endpoints[0]}/ui/`), again.output);
+    assert.doesNotMatch(again.output, /kill -9|all three/);
+    assert.equal(Buffer.from((await client.getKey("a"))?.value ?? []).toString(), "1");
+    assert.equal(await again.stop("SIGINT"), 0);
+  }
 });
 
 test("keelson dev and its members ignore SIGUSR1 and SIGUSR2", async () => {

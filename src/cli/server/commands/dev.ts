@@ -32,7 +32,7 @@ export function devCommand(): Command {
   return new Command("dev")
     .description(
       "Runs a three-member development cluster on 127.0.0.1, with one process per member. Members that exit are " +
-        "restarted.",
+        "restarted, unless you have removed them from the cluster.",
     )
     .argument("[flags...]", "keelson serve flags for every member, given after --, such as --election-timeout=500")
     .option("--data-dir <directory>", "directory for data and logs", ".keelson")
@@ -73,7 +73,7 @@ async function dev(flags: DevFlags, extra: readonly string[]): Promise<void> {
   const cluster = startCluster(plan, extra);
   const outcome = await Promise.race([cluster.ready, signal, cluster.failed]);
   if (outcome === "ready") {
-    print(`ready, ${leaderText(cluster)}\n\n${gettingStartedText(plan, cluster.pids)}\n`);
+    print(`ready, ${leaderText(cluster)}\n\n${gettingStartedText(plan, cluster.members)}\n`);
     // Build the web UI in the background while the members serve clients.
     if (flags.once !== true) buildSiteIfStale().catch((error) => print(`cannot build the web UI: ${messageOf(error)}`));
     await Promise.race([signal, cluster.failed, ...stopAfter(flags)]);
@@ -130,6 +130,12 @@ function startCluster(plan: ClusterPlan, extra: readonly string[]): DevCluster {
   const cluster = new DevCluster(plan, extra, {
     restarting: (name, exitDescription) => print(`${name} ${exitDescription}; restarting it`),
     readyAgain: (name) => print(`${name} is ready again`),
+    removed: (name, remaining) => {
+      print(`${name} was removed from the cluster, so it does not run; another --data-dir gives you a new cluster`);
+      if (remaining > 0) return;
+      writeStderr("keelson dev: no member is left to run\n");
+      process.exitCode = 1;
+    },
     leaderChanged: (term) => print(`${leaderText(cluster)} (term ${term})`),
     gaveUp: ({ name, logFile }, stderr) => {
       writeStderr(`keelson dev: ${name} cannot start: ${stderr || `see ${logFile}`}\n`);
