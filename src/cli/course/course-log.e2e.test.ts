@@ -115,3 +115,12 @@ test("course log --help lists every flag", () => {
   for (const flag of ["--replica", "--type", "--from", "--to", "--trace", "--width"])
     assert.ok(stdout.includes(flag), flag);
 });
+
+test("course log mentions buffering if no replica's standard output was recorded", () => {
+  const directory = temporaryDirectory();
+  const silent = new RunLogWriter({ directory });
+  silent.output({ replica: "0000", role: "leader", stream: "stderr", text: "only an error\n", at: 1000 });
+  silent.close();
+  assert.match(courseLog(directory).stderr, /^keelson: no replica's standard output reached the log.*flush=True/);
+  assert.equal(courseLog(directory, "--type", "err").stderr, "");
+});

@@ -1,6 +1,7 @@
 // `keelson course log`: shows what the replicas of a run printed and sent, in columns.
 import { Command, InvalidArgumentError } from "commander";
 import { LOG_FILE, TRACE_FILE } from "../../course/log/index.ts";
+import { isAddress } from "../../course/protocol.ts";
 import { paintFor, wantsColors, writeStderr, writeStdout } from "../../platform/terminal/index.ts";
 import { ConfigError, existingFile, integer, listOf, type ValueParser } from "../flags.ts";
 import { drawColumns } from "../lab/trace/columns/column-layout.ts";
@@ -66,6 +67,18 @@ async function printLog(path: string, options: CourseLogOptions): Promise<void> 
   writeStdout(`${[...drawColumns(entries, { replicas, width, paint })].join("\n")}\n`, { colors });
   if (entries.length === 0)
     writeStderr(`keelson: nothing matches${types === undefined ? "" : availableTypesHint(run, all)}\n`);
+  if (mayLackOutput(run, types)) writeStderr(`keelson: ${BUFFERING_HINT}\n`);
+}
+
+const BUFFERING_HINT =
+  "no replica's standard output reached the log. Most languages buffer it, and lose the buffer when the replica is " +
+  "killed; flush each line, as with print(..., flush=True) in Python, or print to standard error";
+
+/** Whether the user expects printed lines, but none was recorded. In Maelstrom's protocol, that output is messages. */
+function mayLackOutput({ lines, replicas }: RecordedRun, types: readonly string[] | undefined): boolean {
+  const isMaelstrom = replicas.some((id) => !isAddress(id));
+  if (lines === undefined || isMaelstrom || types?.includes("out") === false) return false;
+  return lines.every(({ source }) => source !== "out");
 }
 
 function chosenReplicas({ replicas }: RecordedRun, requested: readonly string[] | undefined): readonly string[] {
