@@ -34,16 +34,9 @@ interface TrackedValue {
   readonly sentTo: Set<CourseAddress>;
 }
 
-/** A link whose messages are recorded. */
-interface RecordedLink {
-  readonly from: CourseAddress;
-  readonly to: CourseAddress;
-  readonly texts: string[];
-}
-
 /** A random value of this length is detectable from the size of a message, even if the message is compressed. */
 export const LARGE_VALUE_LENGTH = 4000;
-const LARGE_MESSAGE_BYTES = 3000;
+export const LARGE_MESSAGE_BYTES = 3000;
 
 /** A round reaches at least this many peers within this time. */
 const ROUND_PEERS = 3;
@@ -70,7 +63,6 @@ export class Traffic {
   readonly #reportedLeaders = new Map<CourseAddress, CourseAddress>();
   readonly #leaderTypes = new Set<string>();
   readonly #tracked: TrackedValue[] = [];
-  #recorded: RecordedLink | undefined;
   #firstRound: { readonly type: string; readonly namesSender: boolean } | undefined;
   /** The replicas that have been the leader, most recently elected first. */
   #leaders: readonly CourseAddress[] = [];
@@ -95,8 +87,6 @@ export class Traffic {
     sender.messages += peers.length;
     sender.messagesByType.set(message.type, (sender.messagesByType.get(message.type) ?? 0) + peers.length);
     this.#findValues(from, { message, bytes, peers });
-    if (this.#recorded?.from === from && peers.includes(this.#recorded.to))
-      this.#recorded.texts.push(JSON.stringify(message));
     if (this.#completesRound(from, { message, peers }, now)) this.#countRound(from, message, now);
   }
 
@@ -163,12 +153,6 @@ export class Traffic {
     const sentTo = new Set<CourseAddress>();
     this.#tracked.push({ from, value, sentTo });
     return sentTo;
-  }
-
-  /** Returns a live list of the JSON messages on one link. Recording stops at the next call. */
-  record(link: { readonly from: CourseAddress; readonly to: CourseAddress }): readonly string[] {
-    this.#recorded = { ...link, texts: [] };
-    return this.#recorded.texts;
   }
 
   #findValues(

@@ -14,7 +14,7 @@ export { type NarrationLine, narrate } from "./narration.ts";
 export { notableMoments } from "./notable-moments.ts";
 export type { EntryCommit, EntryOrigin } from "./recording/entries.ts";
 export type { Lane, LaneSpan } from "./recording/lanes.ts";
-export { classifyMessage } from "./recording/message-meaning.ts";
+export { classifyMessage, type MessageMeaning } from "./recording/message-meaning.ts";
 export { type Messages, OUTCOME } from "./recording/messages.ts";
 export type { Operations, TracedOperation } from "./recording/operations.ts";
 export type { PartitionSpan } from "./recording/partition-spans.ts";

@@ -31,7 +31,19 @@ export interface Disk {
   commitIndex: number;
 }
 
-export interface PlantedOptions {
+/** Correct variations of replication. */
+export interface Design {
+  /** The limit of entries per append. Default: 50. */
+  readonly entriesMax?: number;
+  /** Moves nextIndex back by one per rejection, as in Figure 2. */
+  readonly backsUpByOne?: boolean;
+  /** After a rejection, sends all missing entries without waiting for replies. */
+  readonly pipelines?: boolean;
+  /** Acknowledges only the requests that it received in its current term. */
+  readonly ignoresOldRequests?: boolean;
+}
+
+export interface PlantedOptions extends Design {
   readonly id: string;
   readonly others: readonly string[];
   readonly seed: string;
@@ -40,8 +52,6 @@ export interface PlantedOptions {
   readonly disk: Disk;
   /** Records what really happens inside the replica. */
   readonly truth: Truth;
-  /** The limit of entries per append. Default: 50. */
-  readonly entriesMax?: number | undefined;
 }
 
 /** The leader's view of one follower. */
@@ -70,6 +80,7 @@ export class PlantedReplica implements VirtualReplica {
   readonly #disk: Disk;
   readonly #truth: Truth;
   readonly #entriesMax: number;
+  readonly #design: Design;
   readonly #random: Prng;
   readonly #store = new Map<string, string>();
   #outbox: object[] = [];
@@ -94,7 +105,7 @@ export class PlantedReplica implements VirtualReplica {
   /** Gets that wait until a majority has confirmed their round. */
   #reads: { readonly request: Request; readonly round: number }[] = [];
 
-  constructor({ id, others, seed, mistake, codec, disk, truth, entriesMax = ENTRIES_MAX }: PlantedOptions) {
+  constructor({ id, others, seed, mistake, codec, disk, truth, entriesMax = ENTRIES_MAX, ...design }: PlantedOptions) {
     this.#id = id;
     this.#others = others;
     this.#mistake = mistake;
@@ -102,6 +113,7 @@ export class PlantedReplica implements VirtualReplica {
     this.#disk = disk;
     this.#truth = truth;
     this.#entriesMax = entriesMax;
+    this.#design = design;
     this.#random = new Prng(seed);
   }
 
@@ -388,11 +400,18 @@ export class PlantedReplica implements VirtualReplica {
   }
 
   #backUp(follower: string, progress: Progress, followerCommit: number): void {
+    if (this.#design.backsUpByOne) {
+      progress.nextIndex = Math.max(progress.matchIndex + 1, progress.nextIndex - 1);
+      this.#sendAppend(follower, progress.nextIndex);
+      return;
+    }
     const nextIndex = Math.min(Math.max(followerCommit, progress.matchIndex) + 1, this.#disk.log.length);
     // With an injected bug, even committed entries can differ, and the same append would be rejected forever.
     progress.nextIndex = nextIndex === progress.retriedFrom ? Math.max(1, nextIndex - this.#entriesMax) : nextIndex;
     progress.retriedFrom = progress.nextIndex;
-    this.#sendAppend(follower, progress.nextIndex);
+    let next = progress.nextIndex;
+    do next += this.#sendAppend(follower, next);
+    while (this.#design.pipelines && next < this.#disk.log.length);
   }
 
   #commit(): void {
@@ -414,6 +433,7 @@ export class PlantedReplica implements VirtualReplica {
       const { type, key, value = "" } = request;
       const isIgnored = this.#mistake === "keeps-first-value" && this.#store.has(key);
       if (type === "put" && !isIgnored) this.#store.set(key, value);
+      if (this.#design.ignoresOldRequests && this.#termAt(this.#lastApplied) < this.#disk.currentTerm) continue;
       if (isLeader && (type === "get" || this.#mistake !== "answers-before-commit")) this.#answer(request);
     }
     this.#serveReplaced();

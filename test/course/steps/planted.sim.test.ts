@@ -6,6 +6,7 @@ import { STEPS } from "../../../src/course/steps/index.ts";
 import { chosenSeeds } from "../../support/seed-range.ts";
 import { DIALECTS, type DialectName } from "../planted/dialects.ts";
 import type { Deviation, UnseenMistake } from "../planted/mistakes.ts";
+import type { Design } from "../planted/replica.ts";
 import { ownReplica, planted, type Replicas, runStep, STEP_OF, stepNamed } from "./virtual-steps.ts";
 
 const DIALECT_NAMES = Object.keys(DIALECTS) as DialectName[];
@@ -89,14 +90,56 @@ for (const dialect of DIALECT_NAMES) {
   });
 }
 
+const DESIGNS: Readonly<Record<string, Design>> = {
+  "moves nextIndex back by one": { backsUpByOne: true },
+  "does not wait for replies": { pipelines: true },
+  "does not acknowledge requests of earlier terms": { ignoresOldRequests: true },
+  "moves nextIndex back by one, and does not acknowledge old requests": {
+    backsUpByOne: true,
+    ignoresOldRequests: true,
+    entriesMax: 100,
+  },
+};
+
+for (const [name, design] of Object.entries(DESIGNS)) {
+  for (const dialect of ["paper", "terse", "nested"] as const) {
+    test(`${dialect}: figure-8 tests the rule if the leader ${name}`, () => {
+      const buggy = planted(dialect, "commits-older-terms", design);
+      const { verdict, report } = runStep(stepNamed("figure-8"), buggy, { seed: SEEDS[0] ?? 1 });
+      assert.equal(verdict, "failed", report);
+      assert.equal(notesOf("figure-8", planted(dialect, undefined, design)), "");
+    });
+  }
+}
+
+for (const design of [{ backsUpByOne: true }, { pipelines: true }]) {
+  test(`figure-8 tests the rule with encoded entries and ${Object.keys(design)}`, () => {
+    const buggy = planted("opaque", "commits-older-terms", design);
+    const { verdict, report } = runStep(stepNamed("figure-8"), buggy, { seed: 1 });
+    assert.equal(verdict, "failed", report);
+  });
+}
+
+test("late-vote notes that it has delayed only pre-votes", () => {
+  assert.match(notesOf("late-vote", ownReplica), /pre-votes.*untested/);
+  assert.equal(notesOf("late-vote", planted("paper")), "");
+});
+
 test("figure-8 tests the rule at 300 entries per append", () => {
-  const { verdict, report } = runStep(stepNamed("figure-8"), planted("terse", "commits-older-terms", 300), { seed: 1 });
+  const { verdict, report } = runStep(
+    stepNamed("figure-8"),
+    planted("terse", "commits-older-terms", { entriesMax: 300 }),
+    { seed: 1 },
+  );
   assert.equal(verdict, "failed", report);
-  assert.doesNotMatch(notesOf("figure-8", planted("terse", undefined, 300)), /untested/);
+  assert.doesNotMatch(notesOf("figure-8", planted("terse", undefined, { entriesMax: 300 })), /untested/);
 });
 
 test("figure-8 notes that the rule may be untested if appends have no limit", () => {
-  assert.match(notesOf("figure-8", planted("wordy", "commits-older-terms", Number.POSITIVE_INFINITY)), /untested/);
+  assert.match(
+    notesOf("figure-8", planted("wordy", "commits-older-terms", { entriesMax: Number.POSITIVE_INFINITY })),
+    /untested/,
+  );
 });
 
 const UNSEEN: readonly UnseenMistake[] = [

@@ -11,7 +11,7 @@ import { StepWorld } from "../../../src/course/steps/step-world.ts";
 import type { TraceEvent } from "../../../src/lab/trace/index.ts";
 import { Codec, DIALECTS, type DialectName } from "../planted/dialects.ts";
 import type { Deviation, Mistake, RareMistake } from "../planted/mistakes.ts";
-import { emptyDisk, PlantedReplica } from "../planted/replica.ts";
+import { type Design, emptyDisk, PlantedReplica } from "../planted/replica.ts";
 
 /** Creates the replicas of one attempt. */
 export type Replicas = () => Omit<VirtualHostOptions, "seed">;
@@ -74,12 +74,12 @@ export function stepNamed(name: string): Step {
   return STEPS.find((step) => step.name === name) ?? assert.fail(`there is no step ${name}`);
 }
 
-export function planted(dialect: DialectName, mistake?: Deviation, entriesMax?: number): Replicas {
+export function planted(dialect: DialectName, mistake?: Deviation, design?: Design): Replicas {
   return () => {
     const shared = { mistake, codec: new Codec(DIALECTS[dialect]), truth: { votes: [], elections: [], answers: [] } };
     return {
       hop: { base: 0.5, jitter: 1 },
-      makeReplica: (options) => new PlantedReplica({ ...options, ...shared, entriesMax, disk: emptyDisk() }),
+      makeReplica: (options) => new PlantedReplica({ ...options, ...shared, ...design, disk: emptyDisk() }),
     };
   };
 }

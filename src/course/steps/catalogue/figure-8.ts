@@ -10,17 +10,17 @@
 // An overloaded machine can also cause that note.
 import { listText } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
-import { assume, type Script } from "../attempt.ts";
+import { AttemptEnded, assume, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
-import { countAppended, crash, delayUntil, strandPuts, type TrackedPut, track } from "../staging/entries.ts";
-import { elect, findLeader } from "../staging/leaders.ts";
-import { campaignWithStaleLog } from "../staging/repair.ts";
-import { readAfterPut } from "../staging/requests.ts";
+import { countAppended, crash, strandPuts, type TrackedPut, track } from "../staging/entries.ts";
+import { findLeader } from "../staging/leaders.ts";
+import { type Replication, replicateOldEntries } from "../staging/old-entries.ts";
+import { campaignWithStaleLog, resumeAndElect } from "../staging/repair.ts";
+import { areServedBy, put, readAfterPut } from "../staging/requests.ts";
 import { assignRoles, type Roles, settle, startServing } from "../staging/start.ts";
 import { REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
-import { isOk } from "../step-client.ts";
-import { containsValue, LARGE_VALUE_LENGTH } from "../traffic.ts";
+import { LARGE_VALUE_LENGTH } from "../traffic.ts";
 
 /** The number of stranded entries. A replica that passes `long-catch-up` sends fewer than the maximum in one append. */
 const ENTRIES = { first: 120, max: 720 };
@@ -34,17 +34,16 @@ const GROWTH = { min: 1.25, max: 3 };
 /** A datagram's 65,507 bytes, less a margin for indexes that get longer. */
 const APPEND_BYTES_MAX = 64_000;
 
+/** From this attempt on, a situation that could not be staged causes a note instead of a retry. */
+const ATTEMPTS_BEFORE_NOTE = 3;
+
 /** The situation after (c) of the figure: S1 has sent its old entries to S3. */
-interface PhaseCState extends Readonly<Record<"s1" | "s2" | "s5", CourseAddress>> {
+interface PhaseCState extends Replication, Readonly<Record<"s1" | "s2" | "s3" | "s5", CourseAddress>> {
   readonly total: number;
-  /** The stranded puts that S1 is known to have in its log. */
-  readonly appended: readonly TrackedPut[];
   /** Whether more puts would extend S1's log. Some leaders stop appending while a batch is in flight. */
   readonly canGrow: boolean;
-  /** Whether `appended` has every stranded put. */
+  /** Whether S1 is known to have had every stranded put in its log. */
   readonly isComplete: boolean;
-  /** The messages from S1 to S3. */
-  readonly appends: readonly string[];
 }
 
 export const figure8: Step = {
@@ -53,7 +52,7 @@ export const figure8: Step = {
   rule:
     "A leader commits an entry by counting replicas only if the entry is from its current term. Earlier entries " +
     "are then committed indirectly (§5.4.2, Figure 8).",
-  symptoms: ["wrong"],
+  symptoms: ["wrong", "stuck", "exited"],
   advice:
     "Advance the commit index only to an entry from the current term, and never change an entry's term. To commit " +
     "earlier entries, append a no-op entry after each election.",
@@ -68,8 +67,9 @@ export const figure8: Step = {
     for (let total = ENTRIES.first; ; ) {
       const state = yield* runPhasesAToC(cluster, roles, { total, key });
       const isSplit = wasSplit(cluster, state, earlier);
-      const growth = Math.min(GROWTH.max, entriesMax / total, APPEND_BYTES_MAX / largestAppendLength(state));
-      if (isSplit || !state.canGrow || growth < GROWTH.min) return yield* runPhaseD(cluster, state, { key, isSplit });
+      const growth = Math.min(GROWTH.max, entriesMax / total, APPEND_BYTES_MAX / state.largestLength);
+      const isLastRound = isSplit || !state.isAccepted || !state.canGrow || growth < GROWTH.min;
+      if (isLastRound) return yield* runPhaseD(cluster, state, { key, isSplit });
       cluster.describe(
         "The old entries may all have fit into one AppendEntries request, so the step healed the network and " +
           "started over with more entries.",
@@ -100,16 +100,12 @@ function* runPhasesAToC(
   );
 
   const s3 = cluster.random.pick(majority.filter((id) => id !== s5));
-  const appended = stranded.slice(0, countAppended(stranded));
-  const appends = cluster.traffic.record({ from: s1, to: s3 });
-  cluster.stopIntercepting();
-  yield* elect(cluster, s1, [s2, s3]);
-  cluster.beginTest();
-  yield* replicateOldEntries(cluster, { leader: s1, follower: s3, stranded, key });
-  cluster.describe(`${s1} was elected again, and sent its old entries to ${s3}.`);
+  const isComplete = countAppended(stranded) === stranded.length;
+  const replication = yield* replicateOldEntries(cluster, { leader: s1, follower: s3, voter: s2, stranded });
+  const rest = replication.isWithheld ? " The AppendEntries requests with the last of them were dropped." : "";
+  cluster.describe(`${s1} was elected again, and sent its old entries to ${s3}.${rest}`);
   const canGrow = countAppended(stranded) === stranded.length || !cluster.traffic.showsValues;
-  const isComplete = appended.length === stranded.length;
-  return { s1, s2, s5, total, appended, isComplete, canGrow, appends: [...appends] };
+  return { ...replication, s1, s2, s3, s5, total, isComplete, canGrow };
 }
 
 /**
@@ -137,44 +133,76 @@ function* strandInBursts(
 }
 
 /** Stages (d) of the figure, which a correct leader may have turned into (e). */
-function* runPhaseD(
-  cluster: Cluster,
-  { s1, s2, s5, total, isComplete }: PhaseCState,
-  { key, isSplit }: { key: string; isSplit: boolean },
-): Script {
-  crash(cluster, s1);
+function* runPhaseD(cluster: Cluster, state: PhaseCState, { key, isSplit }: { key: string; isSplit: boolean }): Script {
+  const { s1, s2, s3, s5, total, isComplete, isWithheld, isAccepted, isAcknowledged } = state;
+  // A leader that has not acknowledged the put may still have committed it, so keep that leader for a later check.
+  if (isAcknowledged) crash(cluster, s1);
+  else suspend(cluster, s1);
   cluster.kill(s2);
-  cluster.describe(`Then ${s1} and ${s2} were killed.`);
+  cluster.describe(`Then ${s1} was ${isAcknowledged ? "killed" : "paused"}, and ${s2} was killed.`);
   // A new leader may delay a get for a long time if it cannot tell whether the old leader acknowledged the key's put.
   cluster.timeoutMs *= 2;
-  const hasWon = yield* campaignWithStaleLog(cluster, s5, [{ key }]);
-  if (hasWon || isSplit) return;
+  const hasWon = yield* campaignWithStaleLog(cluster, s5, { puts: [{ key }], among: cluster.except(s1) });
+  if (hasWon && !isAcknowledged) yield* readFromFormerLeader(cluster, s1);
+
+  if (!isAccepted) cluster.notes.push(`The rule may be untested: ${s3} may not have accepted the old entries.`);
+  // If the old entries spanned several appends, a leader without the rule would have acknowledged the put earlier.
+  if (!isAccepted || hasWon || (isSplit && isAcknowledged)) return;
+  const mayRetry = cluster.attempt < ATTEMPTS_BEFORE_NOTE;
+  assume(!(mayRetry && isWithheld), `${s5} did not win, although ${s3} had no entry from the newest term.`);
   // On a busy machine, a leader may step down in the middle of a long burst.
-  const isWorthRetry = total > ENTRIES.first && !isComplete && cluster.attempt < 3;
-  assume(!isWorthRetry, `The tester could not confirm that ${s1} appended all ${total} puts.`);
+  const isCutShort = total > ENTRIES.first && !isComplete;
+  assume(!(mayRetry && isCutShort), `The tester could not confirm that ${s1} appended all ${total} puts.`);
   cluster.notes.push(
-    "The rule may be untested: the old entries may have been sent in the same AppendEntries request as a new " +
-      "entry. In that case, the last candidate loses whether or not you implement the rule, as in Figure 8 (e).",
+    isWithheld
+      ? `The rule may be untested: ${s5} did not win the last election, so it replaced no entries.`
+      : "The rule may be untested: the old entries may have been followed immediately by a new entry. In that " +
+          "case, the last candidate loses whether or not you implement the rule, as in Figure 8 (e).",
   );
+}
+
+/** Like `crash`, but only pauses the replica. */
+function suspend(cluster: Cluster, replica: CourseAddress): void {
+  cluster.cutOff(replica);
+  cluster.stopIntercepting();
+  cluster.pause([replica]);
+}
+
+/** A replica that has committed the overwritten entries fails to apply the entries that replace them. */
+function* readFromFormerLeader(cluster: Cluster, s1: CourseAddress): Script {
+  const among = cluster.except(s1);
+  const replacement = yield* put(cluster, { among });
+  cluster.describe(`${s1} was resumed, so that its old entries would be replaced too.`);
+  yield* orNote(cluster, `The commit index of ${s1} is untested.`, function* () {
+    yield* resumeAndElect(cluster, s1, yield* findLeader(cluster, among));
+    cluster.describe(
+      `${s1} was elected again, and received a put and a get. It can serve them correctly only if it never committed ` +
+        "the replaced entries.",
+    );
+    const gets = yield* readAfterPut(cluster, [replacement]);
+    assume(areServedBy(s1, gets), `${s1} was replaced before it had answered the get.`);
+  });
+}
+
+/** Runs an additional check. If that check repeatedly cannot be staged, the step still passes, with a note. */
+function* orNote(cluster: Cluster, note: string, check: () => Script): Script {
+  try {
+    yield* check();
+  } catch (error) {
+    if (!(error instanceof AttemptEnded) || error.outcome !== "not-staged" || cluster.attempt < ATTEMPTS_BEFORE_NOTE)
+      throw error;
+    cluster.notes.push(`${note} ${error.message}`);
+  }
 }
 
 /** Whether the old entries are known to span several appends, so that the first had no entry from the new term. */
 function wasSplit({ traffic }: Cluster, state: PhaseCState, earlier: PhaseCState | undefined): boolean {
-  if (traffic.showsValues) {
-    const [first, last] = [state.appended[0], state.appended.at(-1)];
-    if (first === undefined || last === undefined) return false;
-    const withFirst = state.appends.filter((text) => containsValue(text, first.request.value));
-    return withFirst.length > 0 && !withFirst.some((text) => containsValue(text, last.request.value));
-  }
+  if (traffic.showsValues) return state.isWithheld;
   // The entries are encoded, so compare sizes: appends have reached the batch limit if they did not grow in proportion
   // to the number of entries. The single large value is excluded, because its size is constant.
   if (earlier === undefined) return false;
-  const [before, now] = [largestAppendLength(earlier), largestAppendLength(state)];
+  const [before, now] = [earlier.largestLength, state.largestLength];
   return now < Math.max(1.1 * before, (state.total / earlier.total) * (before - 2 * LARGE_VALUE_LENGTH));
-}
-
-function largestAppendLength({ appends }: PhaseCState): number {
-  return appends.reduce((largest, { length }) => Math.max(largest, length), 0);
 }
 
 /** Lets `among` elect a leader, and drops every message that it sends as the leader, until `stopIntercepting`. */
@@ -187,26 +215,4 @@ function* electWithoutReplicating(cluster: Cluster, among: Group): Script<Course
   const leader = yield* cluster.until(() => among.find((id) => heartbeats(id) > 0), { polling: among });
   assume(leader, `None of ${listText(among)} appeared to become the leader.`);
   return leader;
-}
-
-/** Lets the leader replicate its old entries, and gives it the chance to report the put of `key` as committed. */
-function* replicateOldEntries(
-  cluster: Cluster,
-  situation: { leader: CourseAddress; follower: CourseAddress; stranded: readonly TrackedPut[]; key: string },
-): Script {
-  const { leader, follower, stranded, key } = situation;
-  const resent = stranded.map(({ request }) => cluster.traffic.track(leader, request.value));
-  const isAcknowledged = () => stranded.some(({ request }) => request.key === key && isOk(request));
-  const isSent = () => resent.some((sentTo) => sentTo.has(follower));
-  const awaitReplication = () =>
-    cluster.until(() => isAcknowledged() || isSent(), { timeoutMs: cluster.timeoutMs / 2 });
-  // Some leaders repair a log only when they have a new entry. That is case (e) of the figure.
-  if (!(yield* awaitReplication())) cluster.client.put(leader);
-  const wasReplicated = yield* awaitReplication();
-  assume(wasReplicated, `The tester could not find the old entries in any message from ${leader} to ${follower}.`);
-  const link = { leader, followers: [follower] };
-  if (yield* delayUntil(cluster, link, isAcknowledged)) return;
-  // The get comes last, because it may become an entry of the new term.
-  const get = cluster.client.get(leader, key);
-  yield* delayUntil(cluster, link, () => get.answer !== undefined);
 }

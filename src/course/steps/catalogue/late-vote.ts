@@ -1,12 +1,12 @@
 // The step that tests delayed and duplicated votes (§5.2).
 //
-// The step cannot see whether a reply grants the vote, so it misses a bug if all delayed replies are rejections. With
-// pre-vote, it delays the replies to pre-votes, so the counting of real votes remains untested.
+// The delayed replies test nothing if they are rejections. With pre-vote, they are replies to pre-votes, so the counting
+// of real votes remains untested. The step recognizes both cases only by the names in the messages.
 //
 // A step cannot read terms, and a candidate may resend its vote request within a term, so a second round of requests
 // does not prove that the delayed votes are stale. The step therefore makes the candidate follow another leader first.
 // The candidate's next election then has a higher term than any vote that it was granted before.
-import { listText } from "../../../lab/explain/index.ts";
+import { classifyMessage, listText, type MessageMeaning } from "../../../lab/explain/index.ts";
 import type { CourseAddress } from "../../protocol.ts";
 import { assume, failAsWrong, type Script } from "../attempt.ts";
 import type { Cluster, Group } from "../cluster.ts";
@@ -47,13 +47,16 @@ export const lateVote: Step = {
 /** Lets the voters reply to a candidate that is two terms ahead, as in `campaignFirst`, and delays their replies. */
 function* holdVotes(cluster: Cluster, candidate: CourseAddress, voters: Group): Script {
   const heldFrom = new Set<CourseAddress>();
+  const replies: (MessageMeaning & { from: CourseAddress })[] = [];
   cluster.connect();
   yield* cluster.sleep(ROUND_TRIP_MS);
   cluster.pause(voters);
   cluster.connect(...voters.map((voter) => [candidate, voter]));
-  cluster.intercept(({ from, to }) => {
+  cluster.intercept(({ from, to, message }) => {
     if (to !== candidate) return "pass";
     heldFrom.add(from);
+    const meaning = classifyMessage({ message: message.type, body: message });
+    if (meaning.isAnswer) replies.push({ ...meaning, from });
     return "hold";
   });
   for (let term = 0; term < 2; term++) yield* awaitCampaign(cluster, candidate);
@@ -61,6 +64,18 @@ function* holdVotes(cluster: Cluster, candidate: CourseAddress, voters: Group): 
   yield* cluster.until(() => heldFrom.size === voters.length, { timeoutMs: BATCH_MS });
   assume(heldFrom.size >= 2, `Fewer than two replicas replied to ${candidate}.`);
   yield* cluster.sleep(ROUND_TRIP_MS);
+
+  const hasOnlyRejected = (id: CourseAddress) => {
+    const own = replies.filter(({ from }) => from === id);
+    return own.length > 0 && own.every(({ isYes }) => isYes === false);
+  };
+  if ([...heldFrom].filter((id) => !hasOnlyRejected(id)).length < 2) {
+    const observation = `fewer than two replicas appeared to vote for ${candidate}`;
+    assume(cluster.attempt >= 3, `In the delayed replies, ${observation}.`);
+    cluster.notes.push(`Delayed votes may be untested, because ${observation}.`);
+  }
+  if (replies.some(({ kind }) => kind === "pre-vote"))
+    cluster.notes.push("The delayed and repeated replies were pre-votes, so the counting of real votes is untested.");
 }
 
 /** Elects one of the voters, and returns it once all replicas follow it. The delayed votes remain undelivered. */

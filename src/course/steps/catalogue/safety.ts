@@ -30,7 +30,7 @@ export const shorterLog: Step = {
     const leader = yield* findLeader(cluster, among);
     cluster.kill(leader);
     cluster.describe(`The other replicas acknowledged three puts. Then the leader ${leader} was killed.`);
-    yield* campaignWithStaleLog(cluster, lagging, puts);
+    yield* campaignWithStaleLog(cluster, lagging, { puts });
   },
 };
 
@@ -65,7 +65,7 @@ export const olderLog: Step = {
       .filter((request) => isOk(request) || request.answer === undefined);
     const entriesMax = campaigns(...majority) + accepted.length;
     const entries = countAppended(stranded);
-    yield* campaignWithStaleLog(cluster, oldLeader, [acknowledged]);
+    yield* campaignWithStaleLog(cluster, oldLeader, { puts: [acknowledged] });
     const observation = `${oldLeader} appeared to send ${count(entries, "entry")} while it was cut off`;
     assume(entries >= entriesMax, `${observation}, so its log may not have been the longer one.`);
   },

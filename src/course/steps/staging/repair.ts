@@ -16,21 +16,34 @@ export function* repairAndElect(cluster: Cluster, replica: CourseAddress, majori
   yield* elect(cluster, replica);
 }
 
+/** Resumes a paused former leader, lets its successor repair its log, and elects it again. Four replicas must run. */
+export function* resumeAndElect(cluster: Cluster, formerLeader: CourseAddress, successor: CourseAddress): Script {
+  const repairQuorum = cluster.except(cluster.random.pick(cluster.except(formerLeader, successor)));
+  cluster.connect(repairQuorum);
+  cluster.resume([formerLeader]);
+  yield* repairAndElect(cluster, formerLeader, repairQuorum);
+  cluster.heal();
+}
+
 /**
  * Makes a candidate with an outdated log start an election first, and returns whether it won. Fails the step if a put
- * that a client has observed is lost.
+ * that a client has observed is lost. Only the replicas in `among` take part.
  */
 export function* campaignWithStaleLog(
   cluster: Cluster,
   candidate: CourseAddress,
-  puts: readonly { readonly key: string }[],
+  { puts, among = cluster.running }: { puts: readonly { readonly key: string }[]; among?: Group },
 ): Script<boolean> {
   cluster.describe(`The others were then connected only to ${candidate}, so that only it could win an election.`);
   cluster.beginTest();
-  const hasWon = yield* campaignFirst(cluster, candidate);
+  const hasWon = yield* campaignFirst(
+    cluster,
+    candidate,
+    among.filter((id) => id !== candidate),
+  );
   cluster.describe(`${candidate} started an election, and ${hasWon ? "won" : "did not win"}. The network was healed.`);
   cluster.heal();
-  const gets = yield* readAfterPut(cluster, puts);
+  const gets = yield* readAfterPut(cluster, puts, among);
   assume(!hasWon || areServedBy(candidate, gets), `${candidate} won, but was replaced before it had answered a get.`);
   return hasWon;
 }

@@ -10,6 +10,8 @@ import { watchLeader } from "./leaders.ts";
 const RESPONSE_TIMEOUT_MS = 300;
 const BACKOFF_MS = 30;
 
+type Keyed = Pick<Request, "key">;
+
 /** Puts a value, by default under a new key, and returns the request that was acknowledged. Uses only `among`. */
 export function* put(
   cluster: Cluster,
@@ -26,17 +28,20 @@ export function* putSeveral(cluster: Cluster, total: number, among: Group = clus
 }
 
 /** Reads keys, and returns the gets that were answered. The client fails the step if a value is wrong. */
-export function* read(cluster: Cluster, puts: readonly { readonly key: string }[]): Script<Request[]> {
+export function* read(cluster: Cluster, puts: readonly Keyed[], among: Group = cluster.running): Script<Request[]> {
   const gets: Request[] = [];
-  for (const { key } of puts)
-    gets.push(yield* retryUntilOk(cluster, cluster.running, (to) => cluster.client.get(to, key)));
+  for (const { key } of puts) gets.push(yield* retryUntilOk(cluster, among, (to) => cluster.client.get(to, key)));
   return gets;
 }
 
 /** Reads keys after one more put. The put commits a new leader's older entries, so the step does not depend on §8. */
-export function* readAfterPut(cluster: Cluster, puts: readonly { readonly key: string }[]): Script<Request[]> {
-  yield* put(cluster);
-  return yield* read(cluster, puts);
+export function* readAfterPut(
+  cluster: Cluster,
+  puts: readonly Keyed[],
+  among: Group = cluster.running,
+): Script<Request[]> {
+  yield* put(cluster, { among });
+  return yield* read(cluster, puts, among);
 }
 
 /** Waits for the leader's response to a request. As in the course, there is no retry. No other request is sent. */
