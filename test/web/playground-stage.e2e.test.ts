@@ -3,9 +3,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { headline, plainText, Recording } from "../../src/lab/explain/index.ts";
 import { defaultSettings, SteppedRun } from "../../src/lab/simulator/index.ts";
+import { demonstrations } from "../../web/playground/bugs/demonstrations.ts";
 import { lessons } from "../../web/playground/lessons/index.ts";
 import { countAnswers } from "../../web/playground/linearizability.ts";
 import { type Plan, scenarioFor } from "../../web/playground/plan.ts";
+import { rejectedActions } from "../../web/playground/rejected-actions.ts";
 import { columnsFor, formatIndexRange } from "../../web/playground/stage/log-columns.ts";
 import { type Moment, momentAt } from "../../web/playground/stage/moment.ts";
 import { Readings } from "../../web/playground/stage/readings.ts";
@@ -104,4 +106,39 @@ test("a timed-out request is shown with an unknown outcome, and not counted as a
 test("the headline distinguishes a paused member from a crashed one", () => {
   const { recording, moment } = shown(planOf("pause:a3@1000 crash:a2@1000"), 3000);
   assert.equal(plainText(headline(recording, moment.event).detail ?? []), "a2 is down. a3 is paused.");
+});
+
+function rejectionsOf(plan: Plan, reachedMs: number): readonly string[] {
+  const recording = new Recording();
+  const run = new SteppedRun(scenarioFor(plan, reachedMs), (event) => recording.add(event));
+  run.runTo(reachedMs);
+  return rejectedActions({ plan, recording, reachedMs }, run.rejections).map(({ text }) => text);
+}
+
+test("each action that is not carried out is reported with its reason", () => {
+  for (const [acts, expected] of [
+    ["crash:a1@900 restart:a1@950 put:a3:k0:a@1000 get:a1:k0@1000 crash:a9@1100", /“crash a9”.*no such member/],
+    ["crash:a1@1000 pause:a1@1100", /“pause a1”.*a1 is down/],
+    ["crash:a1@1000 lease:a1:1:2@1100", /a1 is down/],
+    ["campaign:a1@1000", /“a1 campaigns”.*hears from a leader/],
+    ["lead:a1:a2@1000", /is not the leader/],
+    ["add:a3:a6@1500 lead:a3:a6@2500", /“hand over to a6”.*voting follower/],
+    ["add:a3:a6@1500 add:a3:a7@1500", /“add a7”/],
+    ["add:a3:a6@1500 promote:a3:a6@1600", /“promote a6”.*not caught up/],
+    ["wipe:a1@1500 wipe:a2@1500 remove:a3:a4@1600", /“remove a4”.*not be a majority/],
+    ["renew:a3:7@1500", /lease does not exist/],
+    ["cut:a1@1000 lease:a1:1:2@1500", /“lease 1 for 2 s” got no response from a1/],
+    ["crash:a1@1000 wipe:a1@1100 restart:a1@1200", /“restart a1” had no effect/],
+    ["resume:a1@1200", /“resume a1” had no effect/],
+  ] as const) {
+    assert.match(
+      rejectionsOf({ ...planOf(acts), hasWriter: true }, 12_000).join("\n"),
+      new RegExp(`^.*${expected.source}.*$`),
+      acts,
+    );
+  }
+});
+
+test("every action of the lessons and demonstrations is carried out", () => {
+  for (const { plan } of [...lessons, ...demonstrations]) assert.deepEqual(rejectionsOf(plan, 15_000), []);
 });

@@ -27,7 +27,7 @@ const VALUES = ["fig", "kiwi", "plum", "lime", "pear", "date"];
 const WRITES = { from: 900, every: 450, until: 60_000 };
 
 /** All members of the run, the initial ones first. */
-function membersOf({ size, acts, opened }: Plan): readonly string[] {
+export function membersOf({ size, acts, opened }: Plan): readonly string[] {
   const first = opened?.settings.nodes ?? Array.from({ length: size }, (_, at) => `a${at + 1}`);
   return [...new Set([...first, ...addedMembers(acts)])];
 }

@@ -6,9 +6,9 @@ import { findAnomalies } from "./bugs/anomalies.ts";
 import { demonstrationOf, lastStepTime } from "./bugs/demonstrations.ts";
 import { findSeekTime, type SeekTarget, stepFrom } from "./navigation.ts";
 import { DEFAULT_PLAN, type Plan, planKey, scenarioFor } from "./plan.ts";
+import { type RejectedAction, rejectedActions } from "./rejected-actions.ts";
 import { momentAt } from "./stage/moment.ts";
 import { Readings } from "./stage/readings.ts";
-import { wipeRefusalText } from "./suggestions.ts";
 import type { UserAction } from "./user-actions.ts";
 import type { WorkerCommand, WorkerEvent } from "./worker-messages.ts";
 
@@ -23,6 +23,9 @@ const SEARCH_STEP_MS = 2000;
 const LOOKAHEAD_MS = 1000;
 /** The maximum number of branches that are kept. */
 const BRANCHES_MAX = 12;
+
+/** A notice explains at most this many rejected acts. */
+const REJECTIONS_SHOWN_MAX = 2;
 
 /** The maximum real time for playing one part of a run with `playUntil`. */
 const SEGMENT_REAL_MS_MAX = 7000;
@@ -39,6 +42,7 @@ interface Run {
   readonly plan: Plan;
   readonly recording: Recording;
   readonly readings: Readings;
+  rejected: readonly RejectedAction[];
   reachedMs: number;
   violation?: RuleViolation;
 }
@@ -85,11 +89,14 @@ export class Playground {
     plan: DEFAULT_PLAN,
     recording: new Recording(),
     readings: new Readings(),
+    rejected: [],
     reachedMs: 0,
   };
   /** The run that replaces the displayed one once it has caught up. */
   #pendingRun: Run | undefined;
   #runCount = 0;
+  /** The rejected acts that the visitor has been told about. */
+  #announced: ReadonlySet<UserAction> = new Set();
   #axisMs = AXIS_MIN_MS;
   #requestedUntilMs = 0;
   #pendingSeek: { readonly goal: SeekTarget; readonly limitMs: number } | undefined;
@@ -105,6 +112,11 @@ export class Playground {
 
   get readings(): Readings {
     return this.#displayedRun.readings;
+  }
+
+  /** The acts of the displayed run that were not carried out. */
+  get rejected(): readonly RejectedAction[] {
+    return this.#displayedRun.rejected;
   }
 
   /** The time up to which the displayed run has been simulated. */
@@ -149,7 +161,14 @@ export class Playground {
       .map((branch) => ({ ...branch, outcome: this.outcomeOf(branch) }));
     this.branches = [...otherBranches, { plan, at }].slice(-BRANCHES_MAX);
     const number = ++this.#runCount;
-    this.#pendingRun = { number, plan, recording: new Recording(), readings: new Readings(), reachedMs: 0 };
+    this.#pendingRun = {
+      number,
+      plan,
+      recording: new Recording(),
+      readings: new Readings(),
+      rejected: [],
+      reachedMs: 0,
+    };
     this.#requestedUntilMs = this.axisRange.to + LOOKAHEAD_MS;
     const [untilMs, { bug }] = [this.#requestedUntilMs, plan];
     this.#simulator.command({ type: "run", run: number, scenario: this.scenario(untilMs), untilMs, bug });
@@ -192,22 +211,22 @@ export class Playground {
     const run = this.#pendingRun?.number === update.run ? this.#pendingRun : this.#displayedRun;
     if (run.number !== update.run) return;
     if (update.type === "failed") {
-      this.notice = `This run can't be simulated: ${update.reason}`;
       this.#pendingRun = undefined;
-      this.#onChange();
+      this.showNotice(`This run can't be simulated: ${update.reason}`);
       return;
     }
     for (const event of update.events) run.recording.add(event);
     for (const reading of update.readings) run.readings.add(reading);
     run.reachedMs = update.reachedMs;
     if (update.violation !== undefined) run.violation = update.violation;
+    run.rejected = rejectedActions(run, update.rejections ?? []);
     const isReady = run.reachedMs >= this.#requestedUntilMs || run.violation !== undefined;
     // The very first run is displayed as soon as it reaches the requested time. The rest arrives later.
     if (run === this.#pendingRun && (isReady || (this.#displayedRun.number === 0 && run.reachedMs > this.at))) {
       this.#displayedRun = run;
       if (isReady) this.#pendingRun = undefined;
-      if (isReady) this.notice = skippedWipeNotice(run) ?? this.notice;
     }
+    if (run === this.#displayedRun && this.#pendingRun === undefined) this.#announceRejections();
     if (run === this.#displayedRun) this.#continueSeek();
     this.#onChange();
   }
@@ -291,9 +310,20 @@ export class Playground {
     return this.violation?.at ?? this.reachedMs;
   }
 
+  /** Shows a message until the displayed time changes, and pauses so that the visitor can read it. */
   showNotice(notice: string): void {
     this.notice = notice;
+    this.isPlaying = false;
     this.#onChange();
+  }
+
+  #announceRejections(): void {
+    const texts = this.rejected.filter(({ act }) => !this.#announced.has(act)).map(({ text }) => text);
+    this.#announced = new Set(this.rejected.map(({ act }) => act));
+    if (texts.length === 0) return;
+    const rest = texts.length - REJECTIONS_SHOWN_MAX;
+    const more = rest > 0 ? [`The time axis marks ${rest} more.`] : [];
+    this.showNotice([this.notice ?? [], texts.slice(0, REJECTIONS_SHOWN_MAX), more].flat().join(" "));
   }
 
   #moveTo(ms: number): void {
@@ -320,15 +350,4 @@ export class Playground {
       this.notice = `No ${goal} in the next ${SEARCH_MS / 1000} s. Try a write or a fault.`;
     } else this.#simulateUntil(this.reachedMs + SEARCH_STEP_MS);
   }
-}
-
-/**
- * Returns a notice if the simulator skipped erasing a disk because the cluster could not have survived it. The UI never
- * offers such an action, but a link may contain one.
- */
-function skippedWipeNotice({ plan, readings, reachedMs }: Run): string | undefined {
-  const [member] = plan.acts.flatMap(({ verb, args: [wiped = ""], at }) =>
-    verb === "wipe" && at <= reachedMs && readings.latestAt(wiped, at)?.isDiskLost === false ? [wiped] : [],
-  );
-  return member && wipeRefusalText(member);
 }

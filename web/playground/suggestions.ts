@@ -1,5 +1,6 @@
 // The actions on offer: a few suggestions for the displayed time, and all actions on a member, a link or a message.
 import type { Recording } from "../../src/lab/explain/index.ts";
+import { wipeRefusalText } from "./rejected-actions.ts";
 import { isCut } from "./stage/links.ts";
 import { candidateOf, isUp, type MessageChip, type Moment } from "./stage/moment.ts";
 import { addedMembers, formatList, type UserAction, type Verb } from "./user-actions.ts";
@@ -111,10 +112,6 @@ function nextName({ members }: Moment): string {
 
 function hasLostDisk({ readings, at }: Moment, member: string): boolean {
   return readings.latestAt(member, at)?.isDiskLost === true;
-}
-
-export function wipeRefusalText(member: string): string {
-  return `${member} keeps its disk: without it, no majority would be left, and only a backup could restore the cluster.`;
 }
 
 function suggestWipe(member: string, moment: Moment): Suggestion {

@@ -157,12 +157,27 @@ export function addedMembers(acts: readonly UserAction[]): readonly string[] {
   return [...new Set(acts.flatMap(({ verb, args }) => (verb === "add" ? args.slice(1) : [])))];
 }
 
-/** The simulator's decisions for the acts. `members` includes those that are added later. */
+/** Whether an act reaches the simulator as a decision of its own. The others only end an earlier crash or pause. */
+export function hasDecision(act: UserAction, acts: readonly UserAction[]): boolean {
+  const {
+    verb,
+    args: [member = ""],
+  } = act;
+  const inOrder = inTimeOrder(acts);
+  return verb !== "resume" && !(verb === "restart" && isDown(inOrder.slice(0, inOrder.indexOf(act)), member));
+}
+
+/** Sorts acts by time. Simultaneous acts keep their order. */
+export function inTimeOrder(acts: readonly UserAction[]): readonly UserAction[] {
+  return acts.toSorted((one, other) => one.at - other.at);
+}
+
+/** The simulator's decisions for the acts, in order of time. `members` includes those that are added later. */
 export function decisionsOf(
   acts: readonly UserAction[],
   { members, clients }: { readonly members: readonly string[]; readonly clients: number },
 ): readonly Decision[] {
-  const inOrder = acts.toSorted((one, other) => one.at - other.at);
+  const inOrder = inTimeOrder(acts);
   const cut = new Set<string>();
   let operationCount = 0;
   return inOrder.flatMap((act, index): readonly Decision[] => {
@@ -179,7 +194,7 @@ export function decisionsOf(
         return [{ type: "crash", at, node, downMs: until("restart") }];
       case "restart":
         // For a member that is down, this only ends its crash.
-        return isDown(inOrder.slice(0, index), node) ? [] : [{ type: "crash", at, node, downMs: RESTART_MS }];
+        return hasDecision(act, acts) ? [{ type: "crash", at, node, downMs: RESTART_MS }] : [];
       case "pause":
         return [{ type: "pause", at, node, ms: until("resume") }];
       case "resume":

@@ -1,5 +1,5 @@
 // The messages between the page and its worker.
-import type { GaugeReading, RuleViolation, Scenario } from "../../src/lab/simulator/index.ts";
+import type { GaugeReading, Rejection, RuleViolation, Scenario } from "../../src/lab/simulator/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
 
 /** A command from the page to the worker. A new run replaces the previous one. */
@@ -23,6 +23,8 @@ export type WorkerEvent =
       readonly run: number;
       readonly events: readonly TraceEvent[];
       readonly readings: readonly GaugeReading[];
+      /** All rejections of the run so far. */
+      readonly rejections?: readonly Rejection[];
       readonly reachedMs: number;
       /** The violation that ended the run. With an injected bug, the run continues and the violation is only traced. */
       readonly violation?: RuleViolation;

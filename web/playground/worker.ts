@@ -41,12 +41,13 @@ function advance(active: ActiveRun): void {
   active.reachedMs = Math.min(active.untilMs, active.reachedMs + CHUNK_MS);
   switchOn(active.bug, (error) => active.simulated.tolerate(error));
   active.simulated.runTo(active.reachedMs);
-  const { violation } = active.simulated;
+  const { violation, rejections } = active.simulated;
   post({
     type: "events",
     run: active.run,
     events,
     readings,
+    rejections,
     reachedMs: active.reachedMs,
     ...(violation && { violation }),
   });

@@ -32,6 +32,7 @@ export {
   type OutsiderState,
   type Outsiders,
 } from "./faults/decisions.ts";
+export type { Rejection, RejectionReason } from "./faults/rejection.ts";
 export { generateSettings, type SystemName } from "./generate-settings.ts";
 export { HASH_START, hashBytes, hashText } from "./hash.ts";
 export { committedHash, committedMembership } from "./invariants/ground-truth.ts";

@@ -12,6 +12,7 @@ import { perform } from "./faults/actions.ts";
 import { Chaos } from "./faults/chaos.ts";
 import { RandomChoices, ReplayedChoices } from "./faults/choices.ts";
 import { type Decision, isAction, type Outsiders } from "./faults/decisions.ts";
+import type { Reject, Rejection } from "./faults/rejection.ts";
 import { generateSettings, type SystemName } from "./generate-settings.ts";
 import { ModelOracle } from "./invariants/model-oracle.ts";
 import { checkLiveness, pickOutsiders, type Recovery } from "./liveness.ts";
@@ -168,9 +169,16 @@ function replaySafetyPhase(world: World, { settings, options }: Run): Outsiders 
 }
 
 /** Schedules each action at its time, counted from now. */
-export function planActions(world: World, schedule: readonly Decision[]): void {
-  const actions = schedule.filter(isAction);
-  for (const action of actions) world.queue.after(action.at, () => perform(world, action));
+export function planActions(
+  world: World,
+  schedule: readonly Decision[],
+  onRejection?: (rejection: Rejection) => void,
+): void {
+  for (const [decision, action] of schedule.entries()) {
+    if (!isAction(action)) continue;
+    const reject: Reject = (reason) => onRejection?.({ decision, at: world.journal.at, reason });
+    world.queue.after(action.at, () => perform(world, action, reject));
+  }
 }
 
 /** Runs both phases. A violation is recorded in the trace and in the outcome. */

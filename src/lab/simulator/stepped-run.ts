@@ -1,6 +1,7 @@
 // A scenario that runs incrementally, for the playground.
 import type { TraceEvent } from "../trace/index.ts";
 import type { Decision } from "./faults/decisions.ts";
+import type { Rejection } from "./faults/rejection.ts";
 import type { Scenario } from "./scenario.ts";
 import { createWorld, planActions, recordViolation } from "./simulate-seed.ts";
 import { type GaugeReading, Gauges } from "./tracing/gauges.ts";
@@ -14,6 +15,7 @@ export class SteppedRun {
   readonly #world: World;
   readonly #decisions: readonly Decision[];
   readonly #gauges: Gauges | undefined;
+  readonly #rejections: Rejection[] = [];
   #isStarted = false;
   #violation: RuleViolation | undefined;
   #hasTolerated = false;
@@ -33,6 +35,11 @@ export class SteppedRun {
     return this.#violation;
   }
 
+  /** The decisions that were not carried out so far, in order of time. */
+  get rejections(): readonly Rejection[] {
+    return this.#rejections;
+  }
+
   /** Lets virtual time pass until `ms` after the beginning. */
   runTo(ms: number): void {
     if (this.#violation !== undefined) return;
@@ -40,7 +47,7 @@ export class SteppedRun {
       if (!this.#isStarted) {
         this.#isStarted = true;
         this.#world.start();
-        planActions(this.#world, this.#decisions);
+        planActions(this.#world, this.#decisions, (rejection) => this.#rejections.push(rejection));
       }
       do this.#gauges?.read();
       while (this.#world.queue.step(ms));

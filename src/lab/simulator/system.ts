@@ -4,6 +4,7 @@ import type { Entry, LogIndex, Term } from "../../raft/index.ts";
 import type { TraceEntry } from "../trace/index.ts";
 import type { ClientHistory } from "./clients/history.ts";
 import type { Action, UntimedAction } from "./faults/decisions.ts";
+import type { Reject } from "./faults/rejection.ts";
 import type { MachineIdentity, SimulatedMachine } from "./machine/machine.ts";
 import type { SimulatedNetwork } from "./network/network.ts";
 import type { Rates } from "./settings.ts";
@@ -28,7 +29,7 @@ export interface System {
    */
   contentsOf(machine: SimulatedMachine, before: StoreContents | undefined): StoreContents | undefined;
   /** Performs the actions that are specific to this system, and ignores all others. */
-  perform?(action: Action): void;
+  perform?(action: Action, reject: Reject): void;
   /** This system's own random actions. They extend or override the common ones. */
   chaos?(ports: ChaosPorts): SystemFaults;
   /** After the liveness phase: quiesces the system and runs its final checks. Throws RuleBroken. */

@@ -157,12 +157,14 @@ function UndoButton({
   readonly isInFuture: boolean;
 }): JSX.Element {
   const description = describeAction(act);
+  const rejection = playground.rejected.find((each) => each.act === act)?.text;
   return (
     <button
       type="button"
       class="undo"
-      title={`${description}, at ${(act.at / 1000).toFixed(3)} s. Click to undo`}
+      title={`${rejection ?? `${description}, at ${(act.at / 1000).toFixed(3)} s.`} Click to undo`}
       aria-label={`Undo: ${description}`}
+      data-is-rejected={rejection !== undefined || undefined}
       data-is-to-come={isInFuture || undefined}
       onClick={() => playground.undo(act)}
     >

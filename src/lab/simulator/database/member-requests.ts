@@ -4,6 +4,7 @@ import type { ProposalOutcome } from "../../../db/replica/index.ts";
 import { membershipOf } from "../../../raft/index.ts";
 import type { CallRequest } from "../calls/call.ts";
 import type { MemberRequest } from "../faults/decisions.ts";
+import type { Reject } from "../faults/rejection.ts";
 import type { LeaseGuarantees } from "../invariants/lease-rules.ts";
 import type { Ledger } from "../invariants/ledger.ts";
 import { Permissions } from "../invariants/permission-rules.ts";
@@ -52,30 +53,35 @@ export class MemberRequests {
     else this.changing.joining.add(id);
   }
 
-  send(member: SimulatedMember | undefined, request: Exclude<MemberRequest, CallRequest>): void {
+  send(member: SimulatedMember | undefined, request: Exclude<MemberRequest, CallRequest>, reject: Reject): void {
     const askedAt = this.#world.queue.now;
     // Noted now, because a paused member handles the request only when it resumes.
     if ("id" in request) this.recordPendingChange(request);
     member?.turn((running) => {
-      if (request.kind === "lease-keep-alive") this.#keepAlive(member, running, { lease: request.lease, askedAt });
+      if (request.kind === "lease-keep-alive")
+        this.#keepAlive(member, running, { lease: request.lease, askedAt, reject });
       else if (request.kind === "users") this.#createUsers(member, running);
       else if (request.kind === "put-as-ann") this.#putAsAnn(member, running, { value: request.value, askedAt });
-      else this.#propose(member, running, { request, askedAt });
+      else this.#propose(member, running, { request, askedAt, reject });
     });
   }
 
   #keepAlive(
     member: SimulatedMember,
     running: MemberIncarnation,
-    { lease, askedAt }: { lease: number; askedAt: number },
+    { lease, askedAt, reject }: { lease: number; askedAt: number; reject: Reject },
   ): void {
     const requestId = running.replica.leaseKeepAlive(BigInt(lease), member.clock);
-    if (requestId === undefined) return;
+    if (requestId === undefined) {
+      reject("too-many-requests");
+      return;
+    }
     this.#observer?.onRenewalRequest(member, requestId, BigInt(lease));
     running.waiting.leases.set(requestId, ({ time }) => {
       const { now } = this.#world.queue;
       if (time === undefined) {
         this.#leases.checkNotFound(lease, { askedAt, now });
+        reject("lease-not-found");
         return;
       }
       this.#world.coverage.increment("lease kept alive");
@@ -129,7 +135,7 @@ export class MemberRequests {
   #propose(
     member: SimulatedMember,
     running: MemberIncarnation,
-    { request, askedAt }: { request: Parameters<typeof commandOf>[0]; askedAt: number },
+    { request, askedAt, reject }: { request: Parameters<typeof commandOf>[0]; askedAt: number; reject: Reject },
   ): void {
     const { replica, node } = running;
     const { store } = replica.watchable;
@@ -137,18 +143,27 @@ export class MemberRequests {
       if (request.revision <= store.compactRevision || request.revision > store.revision) return;
       this.#ledger.recordHistory(store);
     }
-    if (request.kind === "member-remove" && !this.canSpare(request.id, node)) return;
+    if (request.kind === "member-remove" && !this.canSpare(request.id, node)) {
+      reject("quorum-at-risk");
+      return;
+    }
     if (request.kind === "lease-revoke") this.#leases.recordRevocation(request.lease);
     const lockRevision = "lock" in request ? this.#lockRevisions.get(`${request.lock}/${request.lease}`) : undefined;
     const proposed = replica.propose(this.#service.withPrincipal(commandOf(request, lockRevision)), member.clock);
-    if ("refused" in proposed) return;
+    if ("refused" in proposed) {
+      reject(proposed.refused);
+      return;
+    }
     const finishChange =
       request.kind === "permission" ? this.#permissions.beginChange(request.isAllowed, askedAt) : undefined;
-    member.awaitOutcome(running, proposed.id, (outcome) => {
+    const onOutcome = (outcome: ProposalOutcome): void => {
       if (outcome.type === "applied") finishChange?.({ now: this.#world.queue.now, isDone: isChanged(outcome) });
       this.#recordOutcome(outcome, request, askedAt);
       if (outcome.type === "applied" && "lock" in request) this.#recordLockResult(member, outcome, request);
-    });
+      else if (outcome.type === "refused") reject(outcome.reason);
+      else if (outcome.type === "applied" && "refused" in outcome.result) reject(outcome.result.refused);
+    };
+    member.awaitOutcome(running, proposed.id, onOutcome, () => reject("timeout"));
   }
 
   /**

@@ -5,23 +5,26 @@ import { isQuorumOf } from "../quorums.ts";
 import * as trace from "../tracing/trace-events.ts";
 import { EVENT_CODES, keepsQuorumWithout, type World } from "../world.ts";
 import type { Action } from "./decisions.ts";
+import type { Reject } from "./rejection.ts";
 
-/** Performs an action, or skips it if it is not applicable in the current state. */
-export function perform(world: World, action: Action): void {
+/** Performs an action, or calls `reject` if it is not applicable in the current state. */
+export function perform(world: World, action: Action, reject: Reject = () => undefined): void {
   const { journal, network, coverage } = world;
   if (action.type !== "operation") {
     journal.note(EVENT_CODES.action, action.type.length, 0, 0);
     journal.emit(() => trace.annotation(journal.at, action));
   }
+  if ("node" in action && world.machineOf(action.node) === undefined) reject("unknown-member");
+  else if (needsProcess(action) && world.machineOf(action.node)?.running === undefined) reject("member-down");
   switch (action.type) {
     case "operation":
-      startOperation(world, action);
+      startOperation(world, action, reject);
       break;
     case "crash":
       world.machineOf(action.node)?.crash("any time", { downMs: action.downMs, damage: action.damage });
       break;
     case "wipe":
-      wipe(world, action.node);
+      wipe(world, action.node, reject);
       break;
     case "pause":
       pause(world, action);
@@ -43,26 +46,38 @@ export function perform(world: World, action: Action): void {
     case "watch":
     case "upgrade":
     case "damage":
-      world.system.perform?.(action);
+      if (world.system.perform === undefined) reject("unsupported");
+      else world.system.perform(action, reject);
       break;
     default:
-      performRaftAction(world, action);
+      performRaftAction(world, action, reject);
   }
 }
 
-function startOperation(world: World, { client, node, request }: Extract<Action, { type: "operation" }>): void {
-  const target = world.numberOf(node);
-  const begun = target !== undefined && world.clientOf(client)?.invoke(request, target);
-  if (begun === true) world.operations++;
+/** Whether an action does nothing to a member that is down. */
+function needsProcess(action: Action): action is Extract<Action, { node: string }> {
+  return ["crash", "pause", "campaign", "transfer", "request", "watch"].includes(action.type);
+}
+
+function startOperation(world: World, action: Extract<Action, { type: "operation" }>, reject: Reject): void {
+  const [target, client] = [world.numberOf(action.node), world.clientOf(action.client)];
+  if (target === undefined) return;
+  if (client === undefined) reject("unsupported");
+  else if (client.invoke(action.request, target)) world.operations++;
+  else reject("client-busy");
 }
 
 /**
  * Erases a node's disk, unless the others would not be a quorum of every configuration in use: no cluster survives
  * that.
  */
-function wipe(world: World, node: string): void {
+function wipe(world: World, node: string, reject: Reject): void {
   const victim = world.machineOf(node);
-  if (victim === undefined || victim.retired || !keepsQuorumWithout(world, [node])) return;
+  if (victim === undefined) return;
+  if (victim.retired || !keepsQuorumWithout(world, [node])) {
+    reject(victim.retired ? "removed" : "quorum-at-risk");
+    return;
+  }
   victim.wipe();
   world.coverage.increment("disks lost");
 }
@@ -89,12 +104,18 @@ function delay(world: World, action: Extract<Action, { type: "hold" | "release" 
 function performRaftAction(
   world: World,
   action: Extract<Action, { type: "membership" | "transfer" | "campaign" | "death-notice" }>,
+  reject: Reject,
 ): void {
   const { coverage } = world;
   const machine = world.machineOf(action.node);
   switch (action.type) {
     case "campaign":
-      machine?.turn(({ node }) => node.campaign(machine.clock));
+      machine?.turn(({ node }) => {
+        const before = node.role;
+        node.campaign(machine.clock);
+        if (node.role !== before || before === "pre-candidate") return;
+        reject(node.membership.voters.includes(machine.id) ? "has-leader" : "not-a-voter");
+      });
       break;
     case "death-notice":
       machine?.turn(({ node }) => {
@@ -107,7 +128,9 @@ function performRaftAction(
       break;
     case "transfer":
       machine?.turn(({ node }) => {
-        if (node.transferLeadership(action.target, machine.clock).accepted) coverage.increment("transfers begun");
+        const result = node.transferLeadership(action.target, machine.clock);
+        if (result.accepted) coverage.increment("transfers begun");
+        else reject(result.reason);
       });
       break;
     case "membership":

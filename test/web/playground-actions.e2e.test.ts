@@ -1,0 +1,44 @@
+// Browser tests that the playground does what the visitor asked for, or says why it did not.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { BrowserContextOptions, Page } from "playwright-core";
+import { saveScreenshot, skip, useBrowser, useBuiltSite } from "./browser.ts";
+
+const place = `${useBuiltSite()}index.html`;
+const newPage = useBrowser();
+
+async function visit(hash: string, options: BrowserContextOptions = {}): Promise<Page> {
+  const page = await newPage({ viewport: { width: 1280, height: 720 }, ...options });
+  page.on("pageerror", (error) => assert.fail(String(error)));
+  await page.goto(place + hash);
+  return page;
+}
+
+const click = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
+const notice = (page: Page, text: string | RegExp) => page.locator("[data-is-notice]").getByText(text).waitFor();
+const member = (page: Page, name: string, part: RegExp) =>
+  page.locator(`[data-member="${name}"]`).filter({ hasText: part }).waitFor();
+
+test("a write that no client can send is reported and marked", { skip }, async () => {
+  const page = await visit("#seed=1&at=1000");
+  await member(page, "a3", /leads/);
+  await click(page, "More");
+  for (let key = 0; key < 6; key++) {
+    await page.getByRole("textbox", { name: /Key and value/ }).fill(`k${key}=v`);
+    await click(page, "Write");
+  }
+  await notice(page, /^“put k5=v” had no effect: its client is still waiting/);
+  assert.deepEqual(await page.locator("[data-is-rejected]").allTextContents(), ["put k5=v"]);
+  await saveScreenshot(page, "playground-rejected-write");
+});
+
+test("a rejected action pauses playback, so that its notice stays", { skip }, async () => {
+  const page = await visit("#seed=1&at=2500&do=add:a3:a6@1500");
+  await member(page, "a6", /term 1/);
+  await click(page, "More");
+  await click(page, "Play");
+  await click(page, "Add a7");
+  await notice(page, /“add a7” had no effect: the cluster already has a learner/);
+  await page.getByRole("button", { name: "Play", exact: true }).waitFor();
+  await saveScreenshot(page, "playground-rejected-add");
+});
