@@ -16,6 +16,7 @@ async function visit(hash: string, options: BrowserContextOptions = {}): Promise
 
 const click = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
 const notice = (page: Page, text: string | RegExp) => page.locator("[data-is-notice]").getByText(text).waitFor();
+const title = (page: Page, text: RegExp) => page.getByRole("heading", { level: 1, name: text }).waitFor();
 const member = (page: Page, name: string, part: RegExp) =>
   page.locator(`[data-member="${name}"]`).filter({ hasText: part }).waitFor();
 
@@ -42,3 +43,22 @@ test("a rejected action pauses playback, so that its notice stays", { skip }, as
   await page.getByRole("button", { name: "Play", exact: true }).waitFor();
   await saveScreenshot(page, "playground-rejected-add");
 });
+
+/** The lines of "What happens" up to the displayed time. */
+const past = (page: Page) => page.locator(".happenings li:not([data-time=later])");
+
+for (const [key, event] of [
+  ["e", /a3 wins the election/],
+  ["c", /commits?: /],
+] as const) {
+  test(`a crash applies after the event on screen: ${event.source}`, { skip }, async () => {
+    const page = await visit("#seed=1&at=0");
+    await title(page, /No leader/);
+    await page.keyboard.press(key);
+    await past(page).filter({ hasText: event }).waitFor();
+    await click(page, "Crash a3");
+    await member(page, "a3", /down/);
+    assert.match((await past(page).allTextContents()).join("\n"), new RegExp(`${event.source}.*a3 crashes$`, "s"));
+    await saveScreenshot(page, `playground-crash-after-${key}`);
+  });
+}

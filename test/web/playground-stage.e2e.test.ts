@@ -6,6 +6,8 @@ import { defaultSettings, SteppedRun } from "../../src/lab/simulator/index.ts";
 import { demonstrations } from "../../web/playground/bugs/demonstrations.ts";
 import { lessons } from "../../web/playground/lessons/index.ts";
 import { countAnswers } from "../../web/playground/linearizability.ts";
+import { readLink } from "../../web/playground/link.ts";
+import { findSeekTime, stepFrom } from "../../web/playground/navigation.ts";
 import { type Plan, scenarioFor } from "../../web/playground/plan.ts";
 import { rejectedActions } from "../../web/playground/rejected-actions.ts";
 import { columnsFor, formatIndexRange } from "../../web/playground/stage/log-columns.ts";
@@ -141,4 +143,30 @@ test("each action that is not carried out is reported with its reason", () => {
 
 test("every action of the lessons and demonstrations is carried out", () => {
   for (const { plan } of [...lessons, ...demonstrations]) assert.deepEqual(rejectionsOf(plan, 15_000), []);
+});
+
+test("an action keeps every event up to the displayed time, at each step of a run", () => {
+  const plan = planOf("put:a1:k0:fig@900");
+  const { recording, moment } = shown(plan, 1100);
+  const next = (at: number) => stepFrom(recording, { at, direction: 1 });
+  let steps = 0;
+  for (let at = next(0); at !== undefined; at = next(at), steps++) {
+    const before = momentAt(recording, at, moment.readings);
+    const crash = memberActions(before.leader ?? "a3", before, plan.acts)[0]?.acts ?? [];
+    const changed = shown({ ...plan, acts: [...plan.acts, ...crash] }, at + 1).recording;
+    assert.deepEqual(changed.events.slice(1, before.event), recording.events.slice(1, before.event), `at ${at} ms`);
+    assert.equal(changed.lifecycleEvents.at(-1)?.type, "kill");
+  }
+  assert.ok(steps > 10, `${steps} steps`);
+});
+
+test("in a saved link, an action still precedes the events of its own time", async () => {
+  const { recording } = shown({ seed: "1", size: 5, acts: [] }, 2000);
+  const at = findSeekTime(recording, { at: 0, direction: 1, goal: "election" }) ?? assert.fail("no election");
+  const { leader } = momentAt(recording, at);
+  const { plan } = await readLink(`#seed=1&at=${at}&do=crash:${leader}@${at}`);
+  // This is the decision that release 0.7.1 derives from the link, and writes to a scenario file.
+  assert.deepEqual(scenarioFor(plan, 2000).decisions, [{ type: "crash", at, node: leader, downMs: 86_400_000 - at }]);
+  const roles = shown(plan, at + 1).recording.transitions.all.map(({ after }) => after.role);
+  assert.deepEqual([roles.includes("candidate"), roles.includes("leader")], [true, false]);
 });

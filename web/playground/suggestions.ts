@@ -3,7 +3,7 @@ import type { Recording } from "../../src/lab/explain/index.ts";
 import { wipeRefusalText } from "./rejected-actions.ts";
 import { isCut } from "./stage/links.ts";
 import { candidateOf, isUp, type MessageChip, type Moment } from "./stage/moment.ts";
-import { addedMembers, formatList, type UserAction, type Verb } from "./user-actions.ts";
+import { addedMembers, formatList, justAfter, type UserAction, type Verb } from "./user-actions.ts";
 
 /** An action, shown as a button. */
 export interface Suggestion {
@@ -37,10 +37,9 @@ const SAMPLE_VALUES = [
 const SUGGESTIONS_MAX = 5;
 const DELAY_MS = 300;
 
-/** Returns a factory for acts at the displayed time. */
+/** Returns a factory for acts that follow the displayed events. */
 function actFactoryAt({ at }: Moment): (verb: Verb, ...args: readonly string[]) => UserAction {
-  const time = Math.round(at * 1000) / 1000;
-  return (verb, ...args) => ({ verb, args, at: time });
+  return (verb, ...args) => ({ verb, args, at: justAfter(at) });
 }
 
 /** The member that a client would send its request to. */

@@ -66,6 +66,14 @@ function isVerb(verb: string): verb is Verb {
   return Object.hasOwn(ARGUMENT_PATTERNS, verb);
 }
 
+/**
+ * The time of an act that follows everything displayed at `ms`. The simulator performs an act before the other events
+ * of the same time, so the act is dated one microsecond later, which is the resolution of traces and links.
+ */
+export function justAfter(ms: number): number {
+  return (Math.round(ms * 1000) + 1) / 1000;
+}
+
 /** Formats an act for a link. */
 export function formatAction({ verb, args, at }: UserAction): string {
   // These characters are readable and safe in a URL's fragment.

@@ -13,7 +13,7 @@ import {
   type Suggestion,
   suggestionsFor,
 } from "../suggestions.ts";
-import { parseAction, type UserAction } from "../user-actions.ts";
+import { justAfter, parseAction, type UserAction } from "../user-actions.ts";
 
 export interface ActionBarProps {
   readonly playground: Playground;
@@ -80,7 +80,7 @@ function WriteForm({
 }): JSX.Element {
   const [text, setText] = useState("k0=hello");
   const [, key = "", value = ""] = /^(k\d{1,9})=(.*)$/s.exec(text.trim()) ?? [];
-  const at = Math.round(moment.at * 1000) / 1000;
+  const at = justAfter(moment.at);
   const putAction = key === "" ? undefined : { verb: "put" as const, args: [memberToAsk(moment), key, value], at };
   return (
     <form
@@ -111,7 +111,7 @@ function WriteForm({
 
 /** The act that cuts a link when the visitor drags across it. */
 export function cutAt(moment: Moment, link: { readonly from: string; readonly to: string }): UserAction | undefined {
-  return parseAction(`cut:${link.from}-${link.to}@${Math.round(moment.at * 1000) / 1000}`);
+  return parseAction(`cut:${link.from}-${link.to}@${justAfter(moment.at)}`);
 }
 
 /** The acts that apply to the selected member, link or message. Without a selection, they apply to the cluster. */
