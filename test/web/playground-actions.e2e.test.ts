@@ -62,3 +62,10 @@ for (const [key, event] of [
     await saveScreenshot(page, `playground-crash-after-${key}`);
   });
 }
+
+test("after rewinding, a member that restarts later can be restarted earlier", { skip }, async () => {
+  const page = await visit("#seed=1&at=1500&do=crash:a1@1000,restart:a1@2000");
+  await click(page, "Restart a1");
+  await member(page, "a1", /follower/);
+  await page.waitForURL(/&do=crash:a1@1000,restart:a1@1500\.001&/);
+});

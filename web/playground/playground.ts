@@ -9,7 +9,7 @@ import { DEFAULT_PLAN, type Plan, planKey, scenarioFor } from "./plan.ts";
 import { type RejectedAction, rejectedActions } from "./rejected-actions.ts";
 import { momentAt } from "./stage/moment.ts";
 import { Readings } from "./stage/readings.ts";
-import { inTimeOrder, type UserAction } from "./user-actions.ts";
+import { type UserAction, withAction } from "./user-actions.ts";
 import type { WorkerCommand, WorkerEvent } from "./worker-messages.ts";
 
 /** The time axis: its minimum length, the part of the future that it shows, and its maximum length. */
@@ -191,7 +191,7 @@ export class Playground {
   /** Adds acts, starts a branch, and shows the time right after them. Earlier acts stay in force. */
   act(...acts: readonly UserAction[]): void {
     const { plan, at } = this;
-    this.open({ ...plan, acts: inTimeOrder([...plan.acts, ...acts]) }, Math.max(at, ...acts.map((act) => act.at)));
+    this.open({ ...plan, acts: acts.reduce(withAction, plan.acts) }, Math.max(at, ...acts.map((act) => act.at)));
   }
 
   /** Adds an action like `act`, but replaces the current branch instead of keeping it. */

@@ -3,7 +3,7 @@ import type { Recording } from "../../src/lab/explain/index.ts";
 import { wipeRefusalText } from "./rejected-actions.ts";
 import { isCut } from "./stage/links.ts";
 import { candidateOf, isUp, type MessageChip, type Moment } from "./stage/moment.ts";
-import { addedMembers, formatList, justAfter, type UserAction, type Verb } from "./user-actions.ts";
+import { addedMembers, formatList, isDown, justAfter, type UserAction, type Verb } from "./user-actions.ts";
 
 /** An action, shown as a button. */
 export interface Suggestion {
@@ -59,7 +59,7 @@ export function suggestionsFor(
   const { view, members, voters, leader, cutOff } = moment;
   const act = actFactoryAt(moment);
   const down = members.filter(
-    (member) => view.replicas[member]?.status === "dead" && lastVerb(acts, member) === "crash",
+    (member) => view.replicas[member]?.status === "dead" && isCrashedByUser(member, moment, acts),
   );
   const paused = members.filter((member) => view.replicas[member]?.status === "paused");
   const suggestions: Suggestion[] = [...suggestReplacement(moment, acts)];
@@ -143,7 +143,7 @@ export function memberActions(member: string, moment: Moment, acts: readonly Use
   const contact = leader ?? memberToAsk(moment);
   const suggestions: Suggestion[] = [];
   if (status === "dead") {
-    if (lastVerb(acts, member) === "crash")
+    if (isCrashedByUser(member, moment, acts))
       suggestions.push({ label: `Restart ${member}`, acts: [act("restart", member)] });
   } else {
     suggestions.push({ label: `Crash ${member}`, acts: [act("crash", member)] });
@@ -260,8 +260,8 @@ function minorityWith(member: string, voters: readonly string[]): readonly strin
   return [member, ...others.slice(0, size - 1)].toSorted();
 }
 
-function lastVerb(acts: readonly UserAction[], member: string): Verb | undefined {
-  return acts.findLast(
-    ({ verb, args }) => args[0] === member && (verb === "crash" || verb === "restart" || verb === "wipe"),
-  )?.verb;
+/** Whether an act keeps the member down at the displayed time. Only such a crash can be ended by another act. */
+function isCrashedByUser(member: string, moment: Moment, acts: readonly UserAction[]): boolean {
+  const past = acts.filter(({ at }) => at <= moment.at);
+  return isDown(past, member) && !hasLostDisk(moment, member);
 }

@@ -258,9 +258,24 @@ export function decisionsOf(
   });
 }
 
-function isDown(before: readonly UserAction[], member: string): boolean {
-  const last = before.findLast(({ verb, args }) => (verb === "crash" || verb === "restart") && args[0] === member);
-  return last?.verb === "crash";
+/** Whether these acts leave a member crashed. */
+export function isDown(acts: readonly UserAction[], member: string): boolean {
+  return crashesAndRestarts(inTimeOrder(acts), member).at(-1)?.verb === "crash";
+}
+
+/**
+ * Adds an act. A restart replaces the later restart that ended the same crash, which would otherwise take the running
+ * member down again.
+ */
+export function withAction(acts: readonly UserAction[], added: UserAction): readonly UserAction[] {
+  const all = inTimeOrder([...acts, added]);
+  if (added.verb !== "restart" || hasDecision(added, all)) return all;
+  const [next] = crashesAndRestarts(all.slice(all.indexOf(added) + 1), added.args[0] ?? "");
+  return next?.verb === "restart" ? all.filter((act) => act !== next) : all;
+}
+
+function crashesAndRestarts(acts: readonly UserAction[], member: string): readonly UserAction[] {
+  return acts.filter(({ verb, args }) => (verb === "crash" || verb === "restart") && args[0] === member);
 }
 
 /** Returns the directed links, such as "a1>a2", that a cut affects. */
