@@ -69,3 +69,23 @@ test("after rewinding, a member that restarts later can be restarted earlier", {
   await member(page, "a1", /follower/);
   await page.waitForURL(/&do=crash:a1@1000,restart:a1@1500\.001&/);
 });
+
+test("the ignored parts of a link are named", { skip }, async () => {
+  const page = await visit("#seed=1&members=9&bug=nope&at=1000&do=crash:a9@100");
+  await notice(page, /not recognized: members=9, bug=nope, crash:a9@100\. “crash a9” had no effect/);
+  await saveScreenshot(page, "playground-ignored-parts");
+});
+
+test("Copy link copies the displayed moment, even right after a step", { skip }, async () => {
+  const page = await visit("#seed=1&at=100");
+  await title(page, /No leader/);
+  await page.waitForURL(/&v=/);
+  // The key and the click are in one task, so the periodic update of the URL cannot run between them.
+  const copied = await page.evaluate<string>(`new Promise((resolve) => {
+    navigator.clipboard.writeText = async (text) => resolve(text);
+    dispatchEvent(new KeyboardEvent("keydown", { key: "0" }));
+    document.querySelector("button.copy").click();
+  })`);
+  assert.match(copied, /#seed=1&at=0&/);
+  await page.getByRole("button", { name: "Copied" }).waitFor();
+});

@@ -40,5 +40,17 @@ test("readLink reports unrecognized parts of a link, and keeps the rest", async 
   );
   assert.deepEqual([plan.seed, plan.size, at], ["3", 5, 0]);
   assert.deepEqual(plan.acts, [{ verb: "crash", args: ["a1"], at: 5 }]);
-  assert.deepEqual(unrecognized, ["z", "explode:a1@6", "crash:../x@7"]);
+  assert.deepEqual(unrecognized, ["members=99", "at=x", "z", "explode:a1@6", "crash:../x@7"]);
+});
+
+test("readLink reports every part that has no influence on the run", async () => {
+  for (const [link, expected] of [
+    ["#seed=1&seed=2&sed=3&bug=nope&at=-5", ["seed=1", "sed=3", "bug=nope", "at=-5"]],
+    ["#question=2", ["question=2"]],
+    ["#lesson=election&question=99&answer=1", ["question=99"]],
+    ["#do=cut:a1+a9@5,drop:c1>a8*1@6,lead:a1:a7@7", ["cut:a1+a9@5", "drop:c1>a8*1@6", "lead:a1:a7@7"]],
+    ["#seed=1&members=3&writer=1&bug=two-votes&at=1.5&do=add:a1:a4@5,crash:a4@6,put:a1:k0:a9@7&v=1", []],
+  ] as const) {
+    assert.deepEqual((await readLink(link)).unrecognized, expected, link);
+  }
 });

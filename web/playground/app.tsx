@@ -2,7 +2,6 @@
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import type { Recording } from "../../src/lab/explain/index.ts";
-import { fileUrl } from "../shared/file-url.ts";
 import { KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
 import { PhraseText } from "../shared/words.tsx";
@@ -13,14 +12,13 @@ import { LessonRun } from "./lessons/index.ts";
 import { LessonList, Welcome } from "./lessons/lesson-list.tsx";
 import { LessonHeadline, LessonPanel } from "./lessons/lesson-panel.tsx";
 import { countAnswers, verdictAt } from "./linearizability.ts";
-import { formatLink, readLink } from "./link.ts";
 import { ActionBar, cutAt } from "./panels/action-bar.tsx";
 import { Controls } from "./panels/controls.tsx";
 import { useNarration } from "./panels/narration.ts";
 import type { RunFiles } from "./panels/run-settings.tsx";
 import { SidePanel } from "./panels/side-panel.tsx";
 import { TimeAxis } from "./panels/time-axis.tsx";
-import { VersionDialog, type VersionQuestion } from "./panels/version-dialog.tsx";
+import { VersionDialog } from "./panels/version-dialog.tsx";
 import { Playground } from "./playground.ts";
 import { handleShortcut, SHORTCUTS } from "./shortcuts.ts";
 import { Clients } from "./stage/clients.tsx";
@@ -28,13 +26,12 @@ import { messageChipsAt, momentAt } from "./stage/moment.ts";
 import { requestsAt } from "./stage/requests.ts";
 import { Stage } from "./stage/stage.tsx";
 import type { Selection } from "./suggestions.ts";
+import { type PageLink, useLink } from "./use-link.ts";
 import { script } from "./worker.ts?script";
 import type { WorkerCommand, WorkerEvent } from "./worker-messages.ts";
 
 /** With reduced motion, playback shows each event for this long. */
 const EVENT_MS = 700;
-/** The interval at which the URL is updated. */
-const LINK_EVERY_MS = 300;
 
 export function App(): JSX.Element {
   const { playground, files } = usePlayground();
@@ -43,7 +40,7 @@ export function App(): JSX.Element {
   const closePanel = () => setPanel(undefined);
   const [selection, select] = useState<Selection>();
   const [showsKeys, setShowsKeys] = useState(false);
-  const { link, question } = useLink(playground, files);
+  const { link, updateLink, question } = useLink(playground, files);
   const togglePanel = (name: "lessons" | "break") => {
     lesson?.end();
     setPanel(panel === name ? undefined : name);
@@ -110,7 +107,7 @@ export function App(): JSX.Element {
           </button>
         </div>
         <input class="link" readOnly aria-label="Link to this moment" value={link} onFocus={selectAll} />
-        <CopyButton link={link} />
+        <CopyButton link={link} updateLink={updateLink} />
       </TopBar>
       <main data-lesson={lesson?.phase}>
         {lesson !== undefined ? (
@@ -206,20 +203,21 @@ function selectAll({ currentTarget }: { readonly currentTarget: HTMLInputElement
   currentTarget.select();
 }
 
-function CopyButton({ link }: { readonly link: string }): JSX.Element {
-  const [isCopied, setCopied] = useState(false);
-  useEffect(() => setCopied(false), [link]);
+function CopyButton({ link, updateLink }: Pick<PageLink, "link" | "updateLink">): JSX.Element {
+  const [copied, setCopied] = useState<string>();
   const copy = async () => {
-    const address = location.href.replace(/#.*/s, "") + link;
-    // A page opened from disk may be denied the clipboard. The user can then copy from the focused field.
-    await navigator.clipboard?.writeText(address).then(
-      () => setCopied(true),
-      () => document.querySelector<HTMLInputElement>("input.link")?.focus(),
-    );
+    const fragment = await updateLink();
+    try {
+      await navigator.clipboard.writeText(location.href.replace(/#.*/s, "") + fragment);
+      setCopied(fragment);
+    } catch {
+      // The clipboard is denied or absent on some pages. The user can then copy from the focused field.
+      document.querySelector<HTMLInputElement>("input.link")?.focus();
+    }
   };
   return (
     <button type="button" class="button main copy" onClick={copy}>
-      {isCopied ? (
+      {copied === link ? (
         "Copied"
       ) : (
         <>
@@ -273,74 +271,6 @@ function usePlayground(): {
     };
   }, []);
   return session;
-}
-
-/** Keeps the URL in sync with the run and the time, and opens any URL that the visitor enters. */
-function useLink(
-  playground: Playground,
-  files: RunFiles,
-): { readonly link: string; readonly question: VersionQuestion | undefined } {
-  const [link, setLink] = useState("#");
-  const [question, setQuestion] = useState<VersionQuestion>();
-  /** The URL fragment that the page last opened or wrote. Any other fragment was entered by the user. */
-  const ownHash = useRef<string>(undefined);
-  useEffect(() => {
-    /** Asks whether to run a link from another version. Never resolves if the user enters another URL first. */
-    const confirmVersion = async (version: string): Promise<boolean> => {
-      playground.isPlaying = false;
-      const shouldRun = await new Promise<boolean>((answer) => setQuestion({ version, answer }));
-      setQuestion(undefined);
-      return shouldRun;
-    };
-    const show = async (hash: string): Promise<void> => {
-      // `keelson playground FILE` serves the file beside the page.
-      const file = new URLSearchParams(location.search).get("file");
-      if (file !== null && hash === "") {
-        const response = await fetch(fileUrl(file));
-        await files.open(new File([await response.text()], file.replace(/.*\//s, "")));
-        return;
-      }
-      const { plan, at, progress, version, unrecognized } = await readLink(hash);
-      if (version !== undefined && version !== KEELSON_VERSION && !(await confirmVersion(version))) return show("");
-      if (progress === undefined) {
-        playground.setGuide(undefined);
-        playground.open(plan, at);
-        playground.isPlaying = hash === "";
-      } else LessonRun.resume(playground, progress, { plan, at });
-      if (unrecognized.length > 0) {
-        // Playing would clear the notice.
-        playground.isPlaying = false;
-        playground.showNotice(`These parts of the link were not recognized: ${unrecognized.join(", ")}`);
-      }
-    };
-    const open = async () => {
-      const { hash } = location;
-      setQuestion(undefined);
-      if (hash === ownHash.current) return;
-      await show(hash).finally(() => {
-        ownHash.current = hash;
-      });
-    };
-    open();
-    addEventListener("hashchange", open);
-    return () => removeEventListener("hashchange", open);
-  }, []);
-  useEffect(() => {
-    let written = "";
-    const timer = setInterval(async () => {
-      const { hash } = location;
-      if (playground.reachedMs === 0 || hash !== ownHash.current) return;
-      const { plan, at } = playground;
-      const fragment = await formatLink({ plan, at, progress: LessonRun.of(playground)?.progress }, KEELSON_VERSION);
-      if (fragment === written || hash !== location.hash) return;
-      written = fragment;
-      history.replaceState(null, "", fragment);
-      ownHash.current = location.hash;
-      setLink(fragment);
-    }, LINK_EVERY_MS);
-    return () => clearInterval(timer);
-  }, []);
-  return { link, question };
 }
 
 /** Lets virtual time pass while the page plays. */

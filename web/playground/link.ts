@@ -3,8 +3,8 @@
 import type { Scenario } from "../../src/lab/simulator/index.ts";
 import { plantedBugs } from "./bugs/planted-bugs.ts";
 import { lessons, type Progress } from "./lessons/index.ts";
-import { DEFAULT_PLAN, type Plan, planKey, SIZES } from "./plan.ts";
-import { formatAction, parseAction } from "./user-actions.ts";
+import { DEFAULT_PLAN, membersOf, type Plan, planKey, SIZES } from "./plan.ts";
+import { formatAction, namedMembers, parseAction } from "./user-actions.ts";
 
 /** The run and the time that a link opens. */
 export interface LinkTarget {
@@ -19,7 +19,7 @@ export interface LinkTarget {
 export interface ParsedLink extends LinkTarget {
   /** The version of Keelson that made it. */
   readonly version: string | undefined;
-  /** The unrecognized parts, verbatim. */
+  /** The parts that were ignored, or that name a member that does not exist, verbatim. */
   readonly unrecognized: readonly string[];
 }
 
@@ -58,44 +58,53 @@ export async function formatLink({ plan, at, progress }: LinkTarget, version: st
  * `unrecognized`.
  */
 export async function readLink(hash: string): Promise<ParsedLink> {
-  const fields = new Map(
-    hash
-      .replace(/^#/, "")
-      .split("&")
-      .filter((field) => field !== "")
-      .map((field) => [field.replace(/=.*/s, ""), field.replace(/^[^=]*=?/, "")] as const),
-  );
-  const unrecognized: string[] = [];
-  const packed = await parseCompressedField(fields.get("z"), unrecognized);
-  const acts = (packed.done ?? fields.get("do") ?? "").split(",").flatMap((text) => {
-    if (text === "") return [];
-    const act = parseAction(text) ?? parseAction(decoded(text));
-    if (act === undefined) unrecognized.push(text);
-    return act ?? [];
-  });
-  const at = Number(fields.get("at") ?? 0);
-  const { opened } = packed;
+  const parts = hash
+    .replace(/^#/, "")
+    .split("&")
+    .filter((part) => part !== "")
+    .map((part) => ({ part, name: part.replace(/=.*/s, ""), value: part.replace(/^[^=]*=?/, "") }));
+  const fields = new Map(parts.map(({ name, value }) => [name, value]));
+  const packed = await parseCompressedField(fields.get("z"));
+  const { done = fields.get("do") ?? "", opened } = packed ?? {};
+  const actions = done
+    .split(",")
+    .filter((text) => text !== "")
+    .map((text) => ({ text, act: parseAction(text) ?? parseAction(decoded(text)) }));
+  const time = Number(fields.get("at") ?? 0);
+  const at = Number.isFinite(time) && time > 0 ? time : 0;
   const requestedSize = SIZES.find((known) => `${known}` === fields.get("members")) ?? DEFAULT_PLAN.size;
-  const size = opened?.settings.voters.length ?? requestedSize;
   const bug = plantedBugs.find(({ name }) => name === fields.get("bug"))?.name;
-  const progress = parseProgress(fields, unrecognized);
+  const progress = parseProgress(fields);
   const isLessonRun = progress !== undefined && !RUN_FIELDS.some((field) => fields.has(field));
-  return {
-    plan: isLessonRun
-      ? progress.lesson.plan
-      : {
-          seed: decoded(fields.get("seed") ?? DEFAULT_PLAN.seed),
-          size,
-          acts,
-          ...((fields.size === 0 || fields.has("writer")) && { hasWriter: true }),
-          ...(opened && { opened }),
-          ...(bug && { bug }),
-        },
-    at: Number.isFinite(at) && at > 0 ? at : 0,
-    progress,
-    version: fields.get("v"),
-    unrecognized,
-  };
+  const plan: Plan = isLessonRun
+    ? progress.lesson.plan
+    : {
+        seed: decoded(fields.get("seed") ?? DEFAULT_PLAN.seed),
+        size: opened?.settings.voters.length ?? requestedSize,
+        acts: actions.flatMap(({ act }) => act ?? []),
+        ...((fields.size === 0 || fields.has("writer")) && { hasWriter: true }),
+        ...(opened && { opened }),
+        ...(bug && { bug }),
+      };
+  // A part that is not listed here had no influence on the result.
+  const used = [
+    ...["seed", "v"].map((name) => `${name}=${fields.get(name)}`),
+    `members=${plan.size}`,
+    "writer=1",
+    `do=${done}`,
+    ...(time === at ? [`at=${fields.get("at")}`] : []),
+    ...(bug === undefined ? [] : [`bug=${bug}`]),
+    ...(packed === undefined ? [] : [`z=${fields.get("z")}`]),
+    ...(progress === undefined ? [] : progressFields(progress)),
+  ];
+  const members = membersOf(plan);
+  const unrecognized = [
+    ...parts.filter(({ part }) => !used.includes(part)).map(({ part, name }) => (name === "z" ? name : part)),
+    ...actions
+      .filter(({ act }) => act === undefined || namedMembers(act).some((member) => !members.includes(member)))
+      .map(({ text }) => text),
+  ];
+  return { plan, at, progress, version: fields.get("v"), unrecognized };
 }
 
 /** Questions and answers count from 1, as on the screen. */
@@ -107,33 +116,28 @@ function progressFields({ lesson, question, answer }: Progress): readonly string
   ];
 }
 
-function parseProgress(fields: ReadonlyMap<string, string>, unrecognized: string[]): Progress | undefined {
-  /** The index of a field's value among its possible values. */
-  const indexOf = (field: string, values: readonly string[]): number | undefined => {
-    const value = fields.get(field);
-    if (value === undefined) return undefined;
-    if (values.includes(value)) return values.indexOf(value);
-    unrecognized.push(`${field}=${value}`);
-    return undefined;
-  };
-  const numbers = (list: readonly unknown[] = []) => list.map((_, index) => `${index + 1}`);
-  const names = lessons.map(({ name }) => name);
-  const lesson = lessons[indexOf("lesson", names) ?? -1];
+function parseProgress(fields: ReadonlyMap<string, string>): Progress | undefined {
+  /** The index of the list item that a field selects by its number. */
+  const indexIn = (list: readonly unknown[] | undefined, field: string): number | undefined =>
+    list?.map((_, index) => index).find((index) => `${index + 1}` === fields.get(field));
+  const lesson = lessons.find(({ name }) => name === fields.get("lesson"));
   if (lesson === undefined) return undefined;
-  const question = indexOf("question", numbers(lesson.questions)) ?? 0;
-  return { lesson, question, answer: indexOf("answer", numbers(lesson.questions[question]?.answers)) };
+  const question = indexIn(lesson.questions, "question") ?? 0;
+  return { lesson, question, answer: indexIn(lesson.questions[question]?.answers, "answer") };
 }
 
+/** Returns undefined if the field is absent or invalid. */
 async function parseCompressedField(
   text: string | undefined,
-  unrecognized: string[],
-): Promise<{ readonly done?: string; readonly opened?: Scenario }> {
-  if (text === undefined) return {};
+): Promise<{ readonly done?: string; readonly opened?: Scenario } | undefined> {
+  if (text === undefined) return undefined;
   try {
-    return JSON.parse(await decompressed(text));
+    const { done, opened } = JSON.parse(await decompressed(text));
+    const isScenario =
+      opened === undefined || [opened.settings.nodes, opened.settings.voters, opened.decisions].every(Array.isArray);
+    return typeof done === "string" && isScenario ? { done, opened } : undefined;
   } catch {
-    unrecognized.push("z");
-    return {};
+    return undefined;
   }
 }
 

@@ -160,6 +160,12 @@ export function formatList(names: readonly string[]): string {
   return names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }
 
+/** The members that an act refers to. */
+export function namedMembers({ verb, args }: UserAction): readonly string[] {
+  const patterns: readonly RegExp[] = ARGUMENT_PATTERNS[verb];
+  return args.filter((_, at) => at === 0 || patterns[at] === MEMBER).flatMap((arg) => arg.match(/\b[an]\d+/g) ?? []);
+}
+
 /** The members that the acts add to the initial ones. */
 export function addedMembers(acts: readonly UserAction[]): readonly string[] {
   return [...new Set(acts.flatMap(({ verb, args }) => (verb === "add" ? args.slice(1) : [])))];
