@@ -1,8 +1,12 @@
 // Browser tests that the playground does what the visitor asked for, or says why it did not.
 import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
 import { test } from "node:test";
 import type { BrowserContextOptions, Page } from "playwright-core";
-import { saveScreenshot, skip, useBrowser, useBuiltSite } from "./browser.ts";
+import { runKeelson } from "../support/run-program.ts";
+import { temporaryDirectory } from "../support/temporary-directory.ts";
+import { assertAccessible, saveScreenshot, skip, useBrowser, useBuiltSite } from "./browser.ts";
 
 const place = `${useBuiltSite()}index.html`;
 const newPage = useBrowser();
@@ -88,4 +92,38 @@ test("Copy link copies the displayed moment, even right after a step", { skip },
   })`);
   assert.match(copied, /#seed=1&at=0&/);
   await page.getByRole("button", { name: "Copied" }).waitFor();
+});
+
+test("an injected bug stays visible in a changed run, after a reload, and in a saved scenario", { skip }, async () => {
+  const sign = (page: Page) => page.getByText("Injected bug: Read without asking a majority");
+  const page = await visit("#seed=1&at=100", { reducedMotion: "reduce" });
+  await click(page, "Break it");
+  await page.getByRole("button", { name: /^Read without/ }).click();
+  await click(page, "Heal the network");
+  await page.getByRole("button", { name: "Undo: heal" }).waitFor();
+  await page.waitForURL((url) => url.hash.includes("bug=lonely-reads&at=1220.001"));
+  await page.reload();
+  await sign(page).waitFor();
+  await member(page, "n5", /leads/);
+  await saveScreenshot(page, "playground-injected-bug");
+  await assertAccessible(page);
+
+  const file = path.join(temporaryDirectory(), "bug.scenario");
+  const [download] = await Promise.all([page.waitForEvent("download"), click(page, "Save as scenario")]);
+  await download.saveAs(file);
+  const { status, stderr } = await runKeelson(["replay", "--quiet", file]);
+  assert.equal(status, 0);
+  assert.match(stderr, /replayed without its injected bug lonely-reads; .*keelson playground /);
+
+  const other = await visit("#seed=1&at=100");
+  await title(other, /No leader/);
+  assert.equal(await sign(other).count(), 0);
+  await other.locator("input[type=file]").setInputFiles(file);
+  await other.getByRole("button", { name: "Undo: heal" }).waitFor();
+  await sign(other).waitFor();
+  // An edited setting takes precedence over the link in the file's comment.
+  writeFileSync(file, readFileSync(file, "utf8").replace('"delayMs": 20', '"delayMs": 21'));
+  await other.locator("input[type=file]").setInputFiles(file);
+  await other.getByRole("button", { name: "Undo: heal" }).waitFor({ state: "detached" });
+  await sign(other).waitFor();
 });

@@ -192,7 +192,7 @@ test("each injected bug causes a failure that the playground highlights, and tha
   await page.context().close();
 });
 
-test("a run with an injected bug survives a reload, and is saved without the bug", { skip }, async () => {
+test("a run with an injected bug survives a reload, and its file replays without the bug", { skip }, async () => {
   const page = await visit("#seed=1&at=100", { reducedMotion: "reduce" });
   await page.getByRole("button", { name: "Break it" }).click();
   await page.getByRole("button", { name: /^Commit an entry/ }).click();

@@ -7,6 +7,7 @@ import { TopBar } from "../shared/top-bar.tsx";
 import { PhraseText } from "../shared/words.tsx";
 import { BreakPanel } from "./bugs/break-panel.tsx";
 import { demonstrationOf } from "./bugs/demonstrations.ts";
+import { plantedBugNamed } from "./bugs/planted-bugs.ts";
 import { planFromScenario, save, saveCommandFor } from "./files.ts";
 import { LessonRun } from "./lessons/index.ts";
 import { LessonList, Welcome } from "./lessons/lesson-list.tsx";
@@ -64,6 +65,7 @@ export function App(): JSX.Element {
     if (demonstration !== undefined) setPanel("break");
   }, [demonstration]);
   const isUntouched = panel === undefined && plan.acts.length === 0 && plan.opened === undefined;
+  const injectedBug = plantedBugNamed(plan.bug);
   const detail = headline?.detail;
   const beforeRun = question === undefined ? `Simulating ${plan.size} members` : "The run has not started";
   useKeys((event) => {
@@ -110,6 +112,11 @@ export function App(): JSX.Element {
         <CopyButton link={link} updateLink={updateLink} />
       </TopBar>
       <main data-lesson={lesson?.phase}>
+        {injectedBug !== undefined && (
+          <p class="injected-bug">
+            <strong>Injected bug:</strong> {injectedBug.title}
+          </p>
+        )}
         {lesson !== undefined ? (
           <LessonHeadline run={lesson} notice={notice} />
         ) : (

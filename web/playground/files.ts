@@ -28,14 +28,22 @@ export function save({ text }: Extract<WorkerEvent, { type: "written" }>, seed: 
 
 /**
  * Returns the plan for a scenario file. An unmodified file saved by the playground restores the user's actions. Any
- * other file is opened as a plain scenario.
+ * other file is opened as a plain scenario. Both keep the injected bug that the first comment names.
  */
 export async function planFromScenario(scenario: Scenario, remark: string): Promise<Plan> {
-  const { seed, settings, decisions } = scenario;
-  if (remark.startsWith(LINK_COMMENT_PREFIX)) {
-    const { plan } = await readLink(remark.slice(LINK_COMMENT_PREFIX.length));
-    const rebuilt = scenarioFor(plan, settings.safetyMs);
-    if (JSON.stringify(rebuilt.decisions) === JSON.stringify(decisions) && rebuilt.seed === seed) return plan;
-  }
-  return { seed, size: settings.voters.length, acts: [], opened: scenario };
+  const { seed, settings } = scenario;
+  const plain = { seed, size: settings.voters.length, acts: [], opened: scenario };
+  if (!remark.startsWith(LINK_COMMENT_PREFIX)) return plain;
+  const { plan } = await readLink(remark.slice(LINK_COMMENT_PREFIX.length));
+  if (sortedJson(scenarioFor(plan, settings.safetyMs)) === sortedJson({ ...scenario, liveness: false })) return plan;
+  return plan.bug === undefined ? plain : { ...plain, bug: plan.bug };
+}
+
+/** JSON that does not depend on the order of fields. */
+function sortedJson(scenario: Scenario): string {
+  return JSON.stringify(scenario, (_, value: unknown) =>
+    typeof value !== "object" || value === null || Array.isArray(value)
+      ? value
+      : Object.fromEntries(Object.entries(value).toSorted(([one], [other]) => (one < other ? -1 : 1))),
+  );
 }

@@ -1,7 +1,7 @@
 // Links to a moment of a run: seed, size, the visitor's acts and the time. Short links are readable; long ones are
 // compressed.
 import type { Scenario } from "../../src/lab/simulator/index.ts";
-import { plantedBugs } from "./bugs/planted-bugs.ts";
+import { plantedBugNamed } from "./bugs/planted-bugs.ts";
 import { lessons, type Progress } from "./lessons/index.ts";
 import { DEFAULT_PLAN, membersOf, type Plan, planKey, SIZES } from "./plan.ts";
 import { formatAction, namedMembers, parseAction } from "./user-actions.ts";
@@ -73,7 +73,7 @@ export async function readLink(hash: string): Promise<ParsedLink> {
   const time = Number(fields.get("at") ?? 0);
   const at = Number.isFinite(time) && time > 0 ? time : 0;
   const requestedSize = SIZES.find((known) => `${known}` === fields.get("members")) ?? DEFAULT_PLAN.size;
-  const bug = plantedBugs.find(({ name }) => name === fields.get("bug"))?.name;
+  const bug = plantedBugNamed(fields.get("bug"))?.name;
   const progress = parseProgress(fields);
   const isLessonRun = progress !== undefined && !RUN_FIELDS.some((field) => fields.has(field));
   const plan: Plan = isLessonRun

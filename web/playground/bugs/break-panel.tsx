@@ -12,7 +12,7 @@ import {
   type Step,
   stepsOf,
 } from "./demonstrations.ts";
-import { plantedBugs } from "./planted-bugs.ts";
+import { plantedBugNamed } from "./planted-bugs.ts";
 
 interface PanelProps {
   readonly playground: Playground;
@@ -52,7 +52,7 @@ export function BreakPanel({ playground, close }: PanelProps): JSX.Element {
               play(playground, each, { hasBug: true });
             }}
           >
-            {bugOf(each)?.title}
+            {plantedBugNamed(each.bug)?.title}
             <span class="quiet consequence">ends in {each.harm}</span>
           </button>
         ))}
@@ -90,7 +90,7 @@ function Run({
   return (
     <section class="break" aria-label="Break it">
       <h2>
-        {bugOf(shown)?.title} <span class="quiet">{bugOf(shown)?.rule}</span>
+        {plantedBugNamed(shown.bug)?.title} <span class="quiet">{plantedBugNamed(shown.bug)?.rule}</span>
       </h2>
       <div class="switch">
         {[true, false].map((isOn) => (
@@ -163,8 +163,4 @@ function play(playground: Playground, demonstration: Demonstration, { hasBug }: 
     prefersReducedMotion ? end : 0,
   );
   if (!prefersReducedMotion) playground.playUntil(end);
-}
-
-function bugOf({ bug }: Demonstration): (typeof plantedBugs)[number] | undefined {
-  return plantedBugs.find(({ name }) => name === bug);
 }

@@ -109,5 +109,9 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
 ];
 
+export function plantedBugNamed(name: string | undefined): PlantedBug | undefined {
+  return plantedBugs.find((bug) => bug.name === name);
+}
+
 /** All patches of the source. */
 export const switches: readonly SourcePatch[] = [...toleratedRules, ...plantedBugs.flatMap((bug) => bug.switches)];

@@ -13,7 +13,7 @@ import {
 import { Causes } from "../../shared/causes.tsx";
 import { PhraseText } from "../../shared/words.tsx";
 import { demonstrationOf } from "../bugs/demonstrations.ts";
-import { plantedBugs } from "../bugs/planted-bugs.ts";
+import { plantedBugNamed } from "../bugs/planted-bugs.ts";
 import { planKey } from "../plan.ts";
 import type { Branch, Playground } from "../playground.ts";
 import type { RejectedAction } from "../rejected-actions.ts";
@@ -118,7 +118,7 @@ function Branches({ playground }: { readonly playground: Playground }): JSX.Elem
 function branchName({ plan }: Branch, branches: readonly Branch[]): string {
   const { seed, size, acts, opened, bug } = plan;
   const demonstration = demonstrationOf(plan);
-  const injectedBug = plantedBugs.find(({ name }) => name === (demonstration?.bug ?? bug));
+  const injectedBug = plantedBugNamed(demonstration?.bug ?? bug);
   if (injectedBug !== undefined && (demonstration !== undefined || acts.length === 0))
     return bug === undefined ? `Without the bug: ${injectedBug.title}` : injectedBug.title;
   const hasSameSettings = branches.every((other) => other.plan.seed === seed && other.plan.size === size);
@@ -129,7 +129,7 @@ function branchName({ plan }: Branch, branches: readonly Branch[]): string {
   // Capitalize the first word, unless it is a member name.
   const text = /^[a-z]\d/.test(summary) ? summary : `${summary[0]?.toUpperCase()}${summary.slice(1)}`;
   if (opened !== undefined && acts.length === 0) return "Loaded from a file";
-  return hasSameSettings ? text : `${text}, seed ${seed}`;
+  return `${text}${bug === undefined ? "" : ", with the bug"}${hasSameSettings ? "" : `, seed ${seed}`}`;
 }
 
 function EventList({

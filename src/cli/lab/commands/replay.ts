@@ -1,7 +1,7 @@
 // `keelson replay`: runs scenario files, prints their events, and checks their outcomes.
 import path from "node:path";
 import { Command } from "commander";
-import { messageOf, printable } from "../../../base/index.ts";
+import { messageOf, printable, shellWords } from "../../../base/index.ts";
 import { runScenario, type SeedReport } from "../../../lab/simulator/index.ts";
 import {
   type ExpectedOutcome,
@@ -10,7 +10,7 @@ import {
   type ScenarioFile,
 } from "../../../lab/simulator/scenario-file/index.ts";
 import { readTextFile } from "../../../platform/input/index.ts";
-import { writeStdout } from "../../../platform/terminal/index.ts";
+import { writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { ConfigError, existingFile } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { viewRun } from "../../site/index.ts";
@@ -97,6 +97,9 @@ function formatVerdict(result: {
   return `${file}: ${status}: ${outcomeText(report)}${advice}`;
 }
 
+/** The playground saves its link in the first comment. Only the playground's build contains the injected bugs. */
+const PLAYGROUND_BUG = /^\/\/ Playground: \S*&bug=([\w-]+)/;
+
 function readScenario(file: string): ScenarioFile {
   let text: string;
   try {
@@ -104,5 +107,11 @@ function readScenario(file: string): ScenarioFile {
   } catch (error) {
     throw new ConfigError(`cannot read ${file}: ${messageOf(error)}`);
   }
-  return parseScenarioFile(text, file);
+  const parsed = parseScenarioFile(text, file);
+  const bug = PLAYGROUND_BUG.exec(text)?.[1];
+  if (bug !== undefined) {
+    const advice = `to run it with the bug, use: keelson playground ${shellWords([file])}`;
+    writeStderr(`keelson: warning: ${file} is replayed without its injected bug ${bug}; ${advice}\n`);
+  }
+  return parsed;
 }
