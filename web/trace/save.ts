@@ -1,6 +1,6 @@
 // "Save as HTML": the page with its trace as one file.
 import { savedPage } from "../../src/lab/trace/index.ts";
-import { chunksOf, isGzip } from "./read/gunzip.ts";
+import { chunksOf, isGzip } from "../shared/gunzip.ts";
 import type { Source } from "./read/source.ts";
 
 /** scripts/build-site.ts wraps this whole script in this function. */

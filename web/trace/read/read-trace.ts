@@ -3,7 +3,7 @@
 import { messageOf } from "../../../src/base/index.ts";
 import { Recording } from "../../../src/lab/explain/index.ts";
 import { TraceReader } from "../../../src/lab/trace/index.ts";
-import { chunksOf, gunzip, isGzip } from "./gunzip.ts";
+import { chunksOf, gunzip, isGzip } from "../../shared/gunzip.ts";
 import type { Content, Source } from "./source.ts";
 
 /** The progress of reading. A corrupt or stopped trace is usable up to that point. */
