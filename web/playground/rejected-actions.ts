@@ -6,8 +6,6 @@ import { describeAction, hasDecision, inTimeOrder, type UserAction } from "./use
 
 export interface RejectedAction {
   readonly act: UserAction;
-  /** The time of the rejection, in virtual ms. */
-  readonly at: number;
   /** A sentence that names the act and the reason. */
   readonly text: string;
 }
@@ -24,7 +22,7 @@ const REASONS: Partial<Record<RejectionReason, string>> = {
   "client-busy": "its client is still waiting for an earlier response. Let some time pass, and try again",
   "unknown-member": "there is no such member",
   "member-not-found": "there is no such member",
-  "has-leader": "a member does not ask for votes while it leads or hears from a leader",
+  "has-leader": "a member does not ask for votes while it leads, or soon after it has heard from a leader",
   "quorum-at-risk": "the members that still have their disks would not be a majority",
   unsupported: "this run has no clients for such a request",
   removed: "the member has left the cluster",
@@ -49,14 +47,14 @@ export function rejectedActions(run: SimulatedRun, rejections: readonly Rejectio
   const firstDecision = scenarioFor(plan, reachedMs).decisions.length - decided.length;
   return inTimeOrder(plan.acts).flatMap((act): readonly RejectedAction[] => {
     if (violation !== undefined && act.at > violation.at)
-      return [{ act, at: violation.at, text: noEffect(act, "the run had already ended at a broken rule") }];
+      return [{ act, text: noEffect(act, "the run had already ended at a broken rule") }];
     if (decided.includes(act)) {
       const rejection = rejections.find(({ decision }) => decision === firstDecision + decided.indexOf(act));
-      return rejection === undefined ? [] : [{ act, at: rejection.at, text: rejectionText(act, rejection.reason) }];
+      return rejection === undefined ? [] : [{ act, text: rejectionText(act, rejection.reason) }];
     }
     if (act.at >= reachedMs || hasComeBack(recording, act)) return [];
     const reason = `it ends only a ${act.verb === "resume" ? "pause" : "crash"} that you caused, of a member that is still in the cluster`;
-    return [{ act, at: act.at, text: noEffect(act, reason) }];
+    return [{ act, text: noEffect(act, reason) }];
   });
 }
 

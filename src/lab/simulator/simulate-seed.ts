@@ -176,7 +176,7 @@ export function planActions(
 ): void {
   for (const [decision, action] of schedule.entries()) {
     if (!isAction(action)) continue;
-    const reject: Reject = (reason) => onRejection?.({ decision, at: world.journal.at, reason });
+    const reject: Reject = (reason) => onRejection?.({ decision, reason });
     world.queue.after(action.at, () => perform(world, action, reject));
   }
 }

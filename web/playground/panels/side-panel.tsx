@@ -16,7 +16,6 @@ import { demonstrationOf } from "../bugs/demonstrations.ts";
 import { plantedBugNamed } from "../bugs/planted-bugs.ts";
 import { planKey } from "../plan.ts";
 import type { Branch, Playground } from "../playground.ts";
-import type { RejectedAction } from "../rejected-actions.ts";
 import { isHousekeeping } from "../stage/log-columns.ts";
 import { candidateOf, type Moment } from "../stage/moment.ts";
 import type { Selection } from "../suggestions.ts";
@@ -70,8 +69,7 @@ export function SidePanel({
           <EventList
             recording={recording}
             moment={moment}
-            rejected={playground.rejected}
-            goTo={(ms) => playground.goTo(ms)}
+            goTo={goTo}
             isWatching={plan.acts.some(({ verb }) => verb === "watch")}
             linesAfter={playground.isFutureHidden ? 0 : LINES_AFTER}
           />
@@ -134,18 +132,16 @@ function branchName({ plan }: Branch, branches: readonly Branch[]): string {
 
 function EventList({
   recording,
-  rejected,
   isWatching,
   linesAfter,
   moment: { at },
   goTo,
 }: {
   readonly recording: Recording;
-  readonly rejected: readonly RejectedAction[];
   readonly isWatching: boolean;
   readonly linesAfter: number;
   readonly moment: Moment;
-  readonly goTo: (ms: number) => void;
+  readonly goTo: (event: number) => void;
 }): JSX.Element {
   const second = Math.floor(at / 1000) * 1000;
   const lines = useMemo(() => {
@@ -155,14 +151,11 @@ function EventList({
     for (let beforeMs = BEFORE_MS; ; beforeMs *= 4) {
       const from = recording.eventAt(second - beforeMs);
       const listed = narrate(recording, { from, to }).filter((line) => isOfInterest(recording, line));
-      const rejections = rejected
-        .map(({ at, text }) => ({ event: recording.eventAt(at), at, text: [text] }))
-        .filter(({ event }) => event >= from && event <= to);
-      const found = [...listed, ...clientRemarks(recording, { from, to, isWatching }), ...rejections];
+      const found = [...listed, ...clientRemarks(recording, { from, to, isWatching })];
       if (beforeMs >= second || found.some((line) => line.at <= second))
         return found.toSorted((one, other) => one.event - other.event);
     }
-  }, [recording, recording.eventCount, second, isWatching, rejected]);
+  }, [recording, recording.eventCount, second, isWatching]);
   const current = lines.findLastIndex((line) => line.at <= at);
   const first = Math.max(0, current - LINES_BEFORE);
   const shown = lines.slice(first, current + 1 + linesAfter);
@@ -174,7 +167,7 @@ function EventList({
         const time = relativeTime(position, current);
         return (
           <li key={`${line.event}/${position}`} data-time={time} aria-current={time === "now" || undefined}>
-            <button type="button" class="happening" onClick={() => goTo(line.at)}>
+            <button type="button" class="happening" onClick={() => goTo(line.event)}>
               <span class="at">{(line.at / 1000).toFixed(3)}</span>
               <span>
                 <PhraseText phrase={line.text} />

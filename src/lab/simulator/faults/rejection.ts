@@ -25,7 +25,5 @@ export type Reject = (reason: RejectionReason) => void;
 export interface Rejection {
   /** An index into the scenario's decisions. */
   readonly decision: number;
-  /** The time of the rejection, in virtual ms. */
-  readonly at: number;
   readonly reason: RejectionReason;
 }
