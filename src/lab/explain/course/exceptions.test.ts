@@ -45,6 +45,39 @@ Node.js v24.21.0`,
     at file:///home/x/kv.mjs:3:1`,
     "ReferenceError: x is not defined (kv.mjs, line 3)",
   ],
+  "Node, syntax error in a required file": [
+    `/home/x/my kv/log.js:2
+let b = = 2;
+        ^
+
+SyntaxError: Unexpected token '='
+    at wrapSafe (node:internal/modules/cjs/loader:1804:18)
+    at Object.<anonymous> (/home/x/my kv/kv.js:1:1)
+
+Node.js v24.21.0`,
+    "SyntaxError: Unexpected token '=' (log.js, line 2)",
+  ],
+  "Node, syntax error in a module": [
+    `file:///home/x/kv.mjs:2
+let b = = 2;
+        ^
+
+SyntaxError: Unexpected token '='
+    at compileSourceTextModule (node:internal/modules/esm/utils:318:16)
+
+Node.js v24.21.0`,
+    "SyntaxError: Unexpected token '=' (kv.mjs, line 2)",
+  ],
+  "Node, invalid JSON": [
+    `<anonymous_script>:1
+{
+
+
+SyntaxError: Expected property name or '}' in JSON at position 1 (line 1 column 2)
+    at JSON.parse (<anonymous>)
+    at receive (/home/x/kv.js:7:6)`,
+    "SyntaxError: Expected property name or '}' in JSON at position 1 (line 1 column 2) (kv.js, line 7, in receive)",
+  ],
   Java: [
     `Exception in thread "main" java.lang.IllegalStateException: no entry
 	at Replica.put(Replica.java:12)

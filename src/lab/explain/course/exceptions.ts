@@ -23,6 +23,9 @@ const STACK_FRAME =
   /^\s+(?:at )?(?:(?<name>\S.*?) ?\()?(?:.*[/\\])?(?<file>[^\s()/\\]+\.\w+):(?<line>\d+)(?::\d+)?\)?(?: \+0x\w+)?$/;
 const HEADLINE = /^(?:panic: |fatal error: |Exception in thread |[\w.$]*(?:Error|Exception)\b)/;
 
+/** Node prints the location and the source line before an uncaught exception: "/x/kv.js:12" or "file:///x/kv.mjs:12". */
+const NODE_LOCATION = /^(?:file:|[A-Z]:)?[/\\](?:.*[/\\])?(?<file>[^/\\]+\.\w+):(?<line>\d+)$/;
+
 /** Rust prints the location first, and the message on the next line. */
 const RUST_PANIC = /^thread '.* panicked at (?:.*[/\\])?(?<file>[^/\\]+):(?<line>\d+):\d+:$/;
 
@@ -41,6 +44,8 @@ interface OpenTrace {
 export class Exceptions {
   readonly #exceptions: PrintedException[] = [];
   readonly #open = new Map<string, OpenTrace>();
+  /** By replica: the location that Node has printed for an exception whose message is still to come. */
+  readonly #announced = new Map<string, string | undefined>();
 
   /** Processes the next line that a replica printed. */
   observe({ replica, at, stream, text }: ReplicaOutputEvent): void {
@@ -54,13 +59,19 @@ export class Exceptions {
     } else if (trace !== undefined && trace.text === undefined) {
       if (/^\s/.test(text)) trace.place = parseLocation(PYTHON_FRAME, text) ?? trace.place;
       else if (text !== "") this.#close(replica, { ...trace, text });
+    } else if (NODE_LOCATION.test(text)) {
+      this.#announced.set(replica, parseLocation(NODE_LOCATION, text));
     } else if (HEADLINE.test(text)) {
-      this.#open.set(replica, { at, text, place: undefined });
+      const place = this.#announced.get(replica);
+      this.#announced.delete(replica);
+      // The stack of a syntax error shows the code that loaded the file, not the error itself.
+      if (place !== undefined && text.startsWith("SyntaxError")) this.#close(replica, { at, text, place });
+      else this.#open.set(replica, { at, text, place });
     } else if (trace?.text !== undefined) {
       const place = parseLocation(STACK_FRAME, text);
       // A stack that has only Node's own frames ends with Node's version.
       if (place !== undefined || text.startsWith("Node.js v"))
-        this.#close(replica, { ...trace, text: trace.text, place });
+        this.#close(replica, { ...trace, text: trace.text, place: place ?? trace.place });
     }
   }
 
