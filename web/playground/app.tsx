@@ -8,7 +8,7 @@ import { PhraseText } from "../shared/words.tsx";
 import { BreakPanel } from "./bugs/break-panel.tsx";
 import { demonstrationOf } from "./bugs/demonstrations.ts";
 import { plantedBugNamed } from "./bugs/planted-bugs.ts";
-import { planFromScenario, save, saveCommandFor } from "./files.ts";
+import { planFromScenario, readCommandFor, save, saveCommandFor } from "./files.ts";
 import { LessonRun } from "./lessons/index.ts";
 import { LessonList, Welcome } from "./lessons/lesson-list.tsx";
 import { LessonHeadline, LessonPanel } from "./lessons/lesson-panel.tsx";
@@ -67,7 +67,8 @@ export function App(): JSX.Element {
   const isUntouched = panel === undefined && plan.acts.length === 0 && plan.opened === undefined;
   const injectedBug = plantedBugNamed(plan.bug);
   const detail = headline?.detail;
-  const beforeRun = question === undefined ? `Simulating ${plan.size} members` : "The run has not started";
+  const isStarting = question === undefined && (notice === undefined || playground.simulatingMs !== undefined);
+  const beforeRun = isStarting ? `Simulating ${plan.size} members` : "The run has not started";
   useKeys((event) => {
     return handleShortcut(event, {
       playground,
@@ -130,7 +131,7 @@ export function App(): JSX.Element {
               </p>
             </div>
             {badge === undefined ? (
-              <Verdict recording={recording} event={moment.event} />
+              moment.event > 0 && <Verdict recording={recording} event={moment.event} />
             ) : (
               <p class="badge">✕ {badge}</p>
             )}
@@ -259,7 +260,11 @@ function usePlayground(): {
     });
     const files = {
       save: async () => worker.postMessage(await saveCommandFor(model)),
-      open: async (file: File) => worker.postMessage({ type: "read", text: await file.text(), file: file.name }),
+      open: (file: File) =>
+        readCommandFor(file).then(
+          (command) => worker.postMessage(command),
+          (error: Error) => model.showNotice(error.message),
+        ),
     };
     return { playground: model, files };
   }, []);

@@ -1,5 +1,8 @@
 // Saving and opening runs as scenario files for `keelson replay`.
+
+import { messageOf } from "../../src/base/index.ts";
 import type { Scenario } from "../../src/lab/simulator/index.ts";
+import { wrongKindOf } from "../shared/wrong-kind.ts";
 import { formatLink, readLink } from "./link.ts";
 import { type Plan, scenarioFor } from "./plan.ts";
 import type { Playground } from "./playground.ts";
@@ -15,6 +18,21 @@ export async function saveCommandFor(playground: Playground): Promise<WorkerComm
   const untilMs = Math.ceil(playground.at) + SAVE_MARGIN_MS;
   const remark = `${LINK_COMMENT_PREFIX}${await formatLink(playground, KEELSON_VERSION)}`;
   return { type: "write", scenario: playground.scenario(untilMs), remark };
+}
+
+/** Builds the command that makes the worker parse a file. Throws an Error with a message for the visitor. */
+export async function readCommandFor(file: File): Promise<WorkerCommand> {
+  const { name } = file;
+  const problem = await wrongKindOf(
+    { name, stream: file.stream() },
+    { noun: "a scenario", kinds: ["scenario", "vague"] },
+  );
+  if (problem !== undefined) throw new Error(problem);
+  try {
+    return { type: "read", text: await file.text(), file: name };
+  } catch (error) {
+    throw new Error(`${name} cannot be read: ${messageOf(error)}`);
+  }
 }
 
 /** Downloads the file. */

@@ -36,8 +36,10 @@ export function useLink(playground: Playground, files: RunFiles): PageLink {
       // `keelson playground FILE` serves the file beside the page.
       const file = new URLSearchParams(location.search).get("file");
       if (file !== null && hash === "") {
-        const response = await fetch(fileUrl(file));
-        await files.open(new File([await response.text()], file.replace(/.*\//s, "")));
+        const name = file.replace(/.*\//s, "");
+        const response = await fetch(fileUrl(file)).catch(() => undefined);
+        if (response?.ok === true) files.open(new File([await response.blob()], name));
+        else playground.showNotice(`${name} could not be loaded. Check that it exists, and run the command again.`);
         return;
       }
       const { plan, at, progress, version, unrecognized } = await readLink(hash);

@@ -19,8 +19,18 @@ export function isGzip(bytes: Uint8Array): boolean {
   return bytes[0] === 0x1f && bytes[1] === 0x8b;
 }
 
-/** Decompresses a gzip stream. On corrupt data, it yields everything up to that point and throws TypeError. */
-export async function* gunzip(compressed: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+/** Decompresses a stream if it is gzipped. On corrupt data, it yields everything up to that point and throws TypeError. */
+export async function* decompressed(chunks: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const first = await chunks.next();
+  if (first.done) return;
+  const all = async function* (): AsyncGenerator<Uint8Array> {
+    yield first.value;
+    yield* chunks;
+  };
+  yield* isGzip(first.value) ? gunzip(all()) : all();
+}
+
+async function* gunzip(compressed: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const parts = splitMembers(compressed);
   let next = await parts.next();
   while (!next.done) {

@@ -16,6 +16,7 @@ import { RunControls, RunList, uniqueRunNames } from "./run-list/run-list.tsx";
 import { useSummaries } from "./run-list/use-summaries.ts";
 import { saveAsPage } from "./save.ts";
 import { type SearchResult, search } from "./search/search.ts";
+import { sentence } from "./sentence.ts";
 import { useReading } from "./use-reading.ts";
 import { Viewer } from "./viewer.tsx";
 
@@ -147,7 +148,9 @@ function OpenRun({
   const searchInput = useRef<HTMLInputElement>(null);
 
   const { areKeysShown, hideKeys } = usePageKeys(() => searchInput.current?.focus());
-  const recording = reading?.recording;
+  const isUnreadable = reading !== undefined && reading.progress.state !== "reading" && reading.eventCount === 0;
+  const recording = isUnreadable ? undefined : reading?.recording;
+  const damage = reading?.progress.damage;
   useEffect(() => {
     if (recording === undefined) return;
     const controller = new AbortController();
@@ -183,15 +186,19 @@ function OpenRun({
           />
           {found !== undefined && <output>{found.count.toLocaleString("en")}</output>}
         </label>
-        <button type="button" class="button" disabled={isSaving} onClick={save}>
+        <button type="button" class="button" disabled={isSaving || isUnreadable} onClick={save}>
           {isSaving ? "Saving" : "Save as HTML"}
         </button>
       </TopBar>
       {compared !== undefined && <Comparison runs={compared} palette={palette} onClose={onEndComparison} />}
       {compared === undefined &&
         reading !== undefined &&
-        (reading.progress.state === "unavailable" ? (
-          <OpenPanel problem={reading.progress.problem} onFiles={onFiles} />
+        (isUnreadable ? (
+          <OpenPanel
+            title={damage && `${source.name} is corrupt at line ${damage.line}`}
+            problem={damage === undefined ? reading.progress.problem : sentence(damage.reason)}
+            onFiles={onFiles}
+          />
         ) : (
           <ProgramView reading={reading} query={query} runs={runs}>
             {(controls) => (

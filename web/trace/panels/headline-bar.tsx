@@ -88,7 +88,7 @@ export function HeadlineBar({
 
 function titleOf({
   name,
-  reading: { recording, progress, eventCount },
+  reading: { recording, progress },
   moment,
 }: Pick<HeadlineBarProps, "name" | "reading" | "moment">): Headline {
   const isChosen = moment.kind === "event" && moment.isChosen;
@@ -98,8 +98,7 @@ function titleOf({
   }
   if (!isChosen && progress.damage !== undefined) {
     const { line, reason } = progress.damage;
-    const rest = eventCount > 0 ? " Everything before that line is shown." : "";
-    const detail = [`${sentence(reason)}${rest}`];
+    const detail = [`${sentence(reason)} Everything before that line is shown.`];
     return { title: [`${name} is corrupt at line ${line.toLocaleString("en")}`], detail };
   }
   return moment.kind === "event" ? headline(recording, moment.event) : wholeRunTitle(recording);

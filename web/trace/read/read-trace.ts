@@ -3,7 +3,8 @@
 import { messageOf } from "../../../src/base/index.ts";
 import { Recording } from "../../../src/lab/explain/index.ts";
 import { TraceReader } from "../../../src/lab/trace/index.ts";
-import { chunksOf, gunzip, isGzip } from "../../shared/gunzip.ts";
+import { chunksOf, decompressed } from "../../shared/gunzip.ts";
+import { wrongKindOf } from "../../shared/wrong-kind.ts";
 import type { Content, Source } from "./source.ts";
 
 /** The progress of reading. A corrupt or stopped trace is usable up to that point. */
@@ -12,7 +13,7 @@ export interface Progress {
   /** The fraction of the file that has been read; undefined if its size is unknown. */
   readonly fraction: number | undefined;
   readonly damage?: Damage;
-  /** Why an unavailable file could not be opened. */
+  /** Why a file is unavailable: it could not be opened, or is not a trace. */
   readonly problem?: string;
 }
 
@@ -72,6 +73,8 @@ class TraceLoader {
     // A response that is left half read would keep its connection.
     void chunks.return(undefined);
     this.#recording.complete();
+    const problem = damage !== undefined && this.#reader.run === undefined ? await otherKindText(source) : undefined;
+    if (problem !== undefined) return this.#onProgress({ state: "unavailable", fraction: undefined, problem });
     const fraction = this.#fractionRead();
     if (damage !== undefined) this.#onProgress({ state: "damaged", fraction, damage });
     else this.#onProgress({ state: this.#signal.aborted ? "stopped" : "complete", fraction });
@@ -89,15 +92,8 @@ class TraceLoader {
   }
 
   async *#decode(chunks: AsyncGenerator<Uint8Array>): AsyncGenerator<string> {
-    const first = await chunks.next();
-    if (first.done) return;
-    const all = async function* (): AsyncGenerator<Uint8Array> {
-      yield first.value;
-      yield* chunks;
-    };
     const decoder = new TextDecoder();
-    for await (const chunk of isGzip(first.value) ? gunzip(all()) : all())
-      yield decoder.decode(chunk, { stream: true });
+    for await (const chunk of decompressed(chunks)) yield decoder.decode(chunk, { stream: true });
     yield decoder.decode();
   }
 
@@ -127,6 +123,14 @@ class TraceLoader {
     if (result.kind === "event") this.#recording.add(result.event);
     return result.kind === "error" ? { line: this.#reader.lineNumber, reason: result.reason, text } : undefined;
   }
+}
+
+/** Returns what a file is if it is not a trace, and undefined if it may be a corrupt one. */
+function otherKindText(source: Source): Promise<string | undefined> {
+  return source.open().then(
+    ({ stream }) => wrongKindOf({ name: source.name, stream }, { noun: "a trace", kinds: ["trace"] }),
+    () => undefined,
+  );
 }
 
 /** Yields to the browser, without the 4 ms minimum delay of timers. */

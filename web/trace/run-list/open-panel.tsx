@@ -5,16 +5,18 @@ import { useRef } from "preact/hooks";
 import example from "../example.jsonl.gz";
 
 export interface OpenPanelProps {
+  /** Replaces the usual heading. */
+  readonly title?: string | undefined;
   readonly problem: string | undefined;
   readonly onFiles: (files: Iterable<File>) => void;
 }
 
-export function OpenPanel({ problem, onFiles }: OpenPanelProps): JSX.Element {
+export function OpenPanel({ title = "Open a trace", problem, onFiles }: OpenPanelProps): JSX.Element {
   const input = useRef<HTMLInputElement>(null);
   return (
     <main class="open">
       <section class="panel">
-        <h1>Open a trace</h1>
+        <h1>{title}</h1>
         {problem !== undefined && <p role="alert">{problem}</p>}
         <p class="second">Drop a file anywhere on this page. It stays on your machine.</p>
         <pre>{"keelson simulate --seed 7 --trace run.jsonl\nkeelson trace view run.jsonl"}</pre>

@@ -24,6 +24,7 @@ import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { ConfigError, integer, type ValueParser } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { writePage } from "../../site/index.ts";
+import { wrongKindOf } from "../wrong-kind.ts";
 
 interface CheckOptions {
   readonly model?: ModelName;
@@ -107,7 +108,7 @@ async function checkFiles(files: readonly string[], options: CheckOptions): Prom
   continueWhenOutputIsClosed();
   const statuses: number[] = [];
   for (const file of files) {
-    const result = await checkFile(file, options);
+    const result = withFileKind(file, await checkFile(file, options));
     printResult(file, result, options);
     if (result.verdict === "not-linearizable" && result.violations[0] !== undefined) {
       const name = file === "-" ? "standard input" : path.basename(file);
@@ -122,6 +123,13 @@ async function checkFiles(files: readonly string[], options: CheckOptions): Prom
     await writePage({ name: firstViolation.name, kind: "violation", content, file: options.html, flag: "--html" });
   }
   process.exitCode = WORST_FIRST.find((status) => statuses.includes(status)) ?? 0;
+}
+
+/** Replaces the parse error of a file that is of another kind. */
+function withFileKind(file: string, result: RecordedCheckResult): RecordedCheckResult {
+  if (result.verdict !== "malformed") return result;
+  const text = wrongKindOf(file, { noun: "a history", kinds: ["history", "trace", "newer-trace"] });
+  return text === undefined ? result : { verdict: "malformed", line: 0, reason: text.replace(file, "it") };
 }
 
 async function checkFile(file: string, options: CheckOptions): Promise<RecordedCheckResult> {

@@ -12,6 +12,7 @@ import { addReport, type ReportRequest, requireWritable } from "../../course/rep
 import { ConfigError } from "../../flags.ts";
 import { manualPage, programName } from "../../package.ts";
 import { formatCampaign } from "../simulate/summary.ts";
+import { rejectWrongKind } from "../wrong-kind.ts";
 
 interface MergeFlags {
   readonly report?: readonly ReportRequest[];
@@ -55,6 +56,7 @@ async function merge(names: readonly string[], flags: MergeFlags): Promise<void>
     if (files.some((input) => path.resolve(input) === path.resolve(file)))
       throw new ConfigError(`--report ${file} is one of the reports to merge; write the result elsewhere`);
   }
+  for (const file of files) rejectWrongKind(file, { noun: "a report to merge", kinds: ["report"] });
   const parts = files.map(readReportFile);
   if (producingCommand(parts) === "course") await mergeCourse(parts, flags);
   else mergeCampaign(parts, flags);

@@ -3,6 +3,7 @@ import { Command } from "commander";
 import { existingFile } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { type PageFlags, showSite, withPageFlags } from "../../site/index.ts";
+import { rejectWrongKind } from "../wrong-kind.ts";
 
 /** The command `keelson playground`. */
 export function playgroundCommand(): Command {
@@ -14,7 +15,8 @@ export function playgroundCommand(): Command {
     .argument("[file]", "scenario file to open", existingFile);
   return withPageFlags(command)
     .addHelpText("after", `\nDocumentation: ${manualPage("lab/playground")}`)
-    .action(async (file: string | undefined, flags: PageFlags) =>
-      showSite({ page: "index.html", files: file === undefined ? [] : [file], ...flags }),
-    );
+    .action(async (file: string | undefined, flags: PageFlags) => {
+      if (file !== undefined) rejectWrongKind(file, { noun: "a scenario", kinds: ["scenario"] });
+      await showSite({ page: "index.html", files: file === undefined ? [] : [file], ...flags });
+    });
 }

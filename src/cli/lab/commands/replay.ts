@@ -17,6 +17,7 @@ import { viewRun } from "../../site/index.ts";
 import { traced } from "../../traced-run.ts";
 import { outcomeText, ScenarioTranscript } from "../simulate/scenario-text.ts";
 import { explainViolation } from "../trace/explained.ts";
+import { rejectWrongKind } from "../wrong-kind.ts";
 
 interface ReplayFlags {
   readonly trace?: string;
@@ -101,6 +102,7 @@ function formatVerdict(result: {
 const PLAYGROUND_BUG = /^\/\/ Playground: \S*&bug=([\w-]+)/;
 
 function readScenario(file: string): ScenarioFile {
+  rejectWrongKind(file, { noun: "a scenario", kinds: ["scenario"] });
   let text: string;
   try {
     text = readTextFile(file);

@@ -3,6 +3,7 @@ import { Command } from "commander";
 import { manualPage } from "../../package.ts";
 import { type PageFlags, showSite, withPageFlags } from "../../site/index.ts";
 import { resolveTracePath } from "../trace/open-trace.ts";
+import { rejectWrongKind } from "../wrong-kind.ts";
 
 /** The command `keelson trace view`. */
 export function traceViewCommand(): Command {
@@ -18,5 +19,9 @@ export function traceViewCommand(): Command {
     );
   return withPageFlags(command)
     .addHelpText("after", `\nDocumentation: ${manualPage("lab/viewer")}`)
-    .action(async (files: readonly string[], flags: PageFlags) => showSite({ page: "trace.html", files, ...flags }));
+    .action(async (files: readonly string[], flags: PageFlags) => {
+      // Among several files, the viewer's list names those that are not traces.
+      if (files.length === 1) rejectWrongKind(files[0] ?? "", { noun: "a trace", kinds: ["trace"] });
+      await showSite({ page: "trace.html", files, ...flags });
+    });
 }

@@ -9,6 +9,7 @@ import { TraceReader, type TraceReadResult } from "../../../lab/trace/index.ts";
 import { InputError, textPieces } from "../../../platform/input/index.ts";
 import { writeStderr } from "../../../platform/terminal/index.ts";
 import { ConfigError } from "../../flags.ts";
+import { rejectWrongKind } from "../wrong-kind.ts";
 import { findSeekPoint } from "./seek-point.ts";
 
 /** An event or a keyframe. */
@@ -49,6 +50,9 @@ export async function* readTrace(
     // A pipe fails if it is given a position, even 0.
     const start = seek?.offset;
     yield* parser.parse(textPieces(handle.createReadStream({ start, highWaterMark: CHUNK_BYTES, autoClose: false })));
+  } catch (error) {
+    rejectWrongKind(resolveTracePath(file), { noun: "a trace", kinds: ["trace", "newer-trace"] });
+    throw error;
   } finally {
     await handle.close();
   }
