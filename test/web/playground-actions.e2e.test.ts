@@ -127,3 +127,13 @@ test("an injected bug stays visible in a changed run, after a reload, and in a s
   await other.getByRole("button", { name: "Undo: heal" }).waitFor({ state: "detached" });
   await sign(other).waitFor();
 });
+
+test("a learner is labelled as such until it is promoted", { skip }, async () => {
+  const page = await visit("#seed=1&at=2500&do=add:a3:a6@1500");
+  await member(page, "a6", /learner, term 1/);
+  await saveScreenshot(page, "playground-learner");
+  await click(page, "Promote a6");
+  await page.getByRole("button", { name: "Undo: promote a6" }).waitFor();
+  await page.evaluate("location.hash = '#seed=1&at=3000&do=add:a3:a6@1500,promote:a3:a6@2500'");
+  await member(page, "a6", /follower, term 1/);
+});

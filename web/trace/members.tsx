@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import type { Recording } from "../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";
+import { roleOrLearner } from "../shared/learners.ts";
 import { MemberLabel } from "../shared/member-label.tsx";
 import { roleStateAfter } from "./event-state.ts";
 import { formatOperationCount, recordsOperations } from "./panels/headline-bar.tsx";
@@ -102,7 +103,7 @@ export function LaneLabel({
   }
   // A leader that removes itself leads until that has committed.
   if (recording.memberships.has(replica, at) || role === "leader") {
-    return <MemberLabel name={replica} role={role} term={term} />;
+    return <MemberLabel name={replica} role={roleOrLearner(recording, { replica, role, at })} term={term} />;
   }
   return (
     <div class="share spare">

@@ -1,6 +1,7 @@
 // The state of the run at the displayed time, as the stage draws it.
 import type { Recording } from "../../../src/lab/explain/index.ts";
 import type { RunView, SendEvent, TracedReplica, TraceEntry, TraceRole } from "../../../src/lab/trace/index.ts";
+import { roleOrLearner } from "../../shared/learners.ts";
 import { textOfEntry } from "../../shared/log-entry.ts";
 import { membersWithoutQuorum } from "./links.ts";
 import { isHousekeeping } from "./log-columns.ts";
@@ -10,7 +11,7 @@ export interface Moment {
   /** The number of the last event up to this time; 0 if there is none. */
   readonly event: number;
   readonly at: number;
-  /** The trace's state, without the logs on lost disks. */
+  /** The trace's state, without the logs on lost disks, and with the role "learner". */
   readonly view: RunView;
   readonly readings: Readings;
   /** All past and present members in display order, excluding spare machines that have not joined. */
@@ -25,7 +26,7 @@ const EMPTY_VIEW: RunView = { replicas: {}, underway: [], operations: [] };
 
 export function momentAt(recording: Recording, at: number, readings = new Readings()): Moment {
   const event = recording.eventCount === 0 ? 0 : recording.eventAt(at);
-  const view = event === 0 ? EMPTY_VIEW : withoutLostDisks(recording.stateAfter(event), readings, at);
+  const view = event === 0 ? EMPTY_VIEW : displayedView(recording, { event, at, readings });
   const members = recording.replicas.filter((id) => {
     const { role, status, term = 0, membership } = view.replicas[id] ?? {};
     if (role === undefined && status !== "dead") return false;
@@ -40,8 +41,14 @@ export function momentAt(recording: Recording, at: number, readings = new Readin
   return { event, at, view, readings, members, voters, leader, cutOff };
 }
 
-function withoutLostDisks(view: RunView, readings: Readings, at: number): RunView {
-  const replicas = Object.entries(view.replicas).map(([id, replica]) => {
+function displayedView(
+  recording: Recording,
+  { event, at, readings }: Pick<Moment, "event" | "at" | "readings">,
+): RunView {
+  const view = recording.stateAfter(event);
+  const replicas = Object.entries(view.replicas).map(([id, traced]) => {
+    const role = roleOrLearner(recording, { replica: id, role: traced.role, at });
+    const replica = { ...traced, ...(role && { role }) };
     const { log, durable, ...rest } = replica;
     return [id, readings.latestAt(id, at)?.isDiskLost === true ? rest : replica] as const;
   });

@@ -1,6 +1,7 @@
 // The lanes of a timeline: each member's roles over time. Colour shows the term, shape the role.
 import type { LaneSpan, Recording } from "../../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../../src/lab/trace/index.ts";
+import { withLearnerSpans } from "../learners.ts";
 import { type Palette, termColour } from "../term-colour.ts";
 import { type Box, cross, font, hatch } from "./shapes.ts";
 import { type TimeScale, xAt } from "./time-scale.ts";
@@ -44,7 +45,9 @@ export function paintLanes(
     const lane = recording.lane(member);
     const first = Math.max(0, lane.indexAt(scale.from));
     const last = lane.indexAt(Math.min(scale.to, recording.endMs));
-    const spans = lane.spans.slice(first, last + 1);
+    const spans = withLearnerSpans(recording, member, lane.spans.slice(first, last + 1)).filter(
+      ({ from, to }) => to >= scale.from && from <= scale.to,
+    );
     paintLane(context, palette, { spans, layout, y: laneY(layout, laneIndex), endMs: recording.endMs });
   }
   context.restore();
