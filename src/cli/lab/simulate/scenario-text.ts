@@ -61,7 +61,7 @@ export class ScenarioTranscript {
       case "state":
         return { actor: event.replica, text: stateText(event), isSignificant: event.role !== undefined };
       case "kill":
-        return { actor: event.replica, text: `dies ${event.detail ?? ""}`.trim(), isSignificant: true };
+        return { actor: event.replica, text: killText(event.detail), isSignificant: true };
       case "annotation":
         return {
           actor: event.replica ?? "",
@@ -126,4 +126,11 @@ function untimedText(decision: Exclude<Decision, { at: number } | { type: "messa
     case "outsiders":
       return `still faulty after healing: ${decision.nodes.map(({ node, state }) => `${node} (${state})`).join(", ")}`;
   }
+}
+
+/** Most causes of a kill continue the verb, as in "dies before sending". */
+function killText(cause = "any time"): string {
+  if (cause === "any time") return "dies";
+  if (cause === "was removed") return "stops, because it was removed";
+  return cause === "sync error" ? "dies of a sync error" : `dies ${cause}`;
 }
