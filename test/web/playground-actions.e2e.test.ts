@@ -137,3 +137,14 @@ test("a learner is labelled as such until it is promoted", { skip }, async () =>
   await page.evaluate("location.hash = '#seed=1&at=3000&do=add:a3:a6@1500,promote:a3:a6@2500'");
   await member(page, "a6", /follower, term 1/);
 });
+
+test("a click on a step of an explanation shows its moment, and keeps the explanation", { skip }, async () => {
+  const page = await visit("#seed=1&at=1000");
+  await member(page, "a3", /leads/);
+  const before = await page.locator(".why").textContent();
+  await page.locator(".causes button").last().click();
+  await page.locator('[data-member="a3"]').filter({ hasNotText: /leads/ }).waitFor();
+  assert.equal(await page.locator(".why").textContent(), before);
+  await page.keyboard.press("ArrowRight");
+  await page.getByRole("heading", { name: "Why does a3 lead?" }).waitFor({ state: "detached" });
+});

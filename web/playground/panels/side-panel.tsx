@@ -1,6 +1,6 @@
 // The side panel: the events around the displayed time, their causes, and the branches.
 import type { ComponentChildren, JSX } from "preact";
-import { useMemo } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import {
   type Explanation,
   type NarrationLine,
@@ -29,6 +29,14 @@ const AFTER_MS = 3000;
 const LINES_BEFORE = 2;
 const LINES_AFTER = 3;
 
+/** The step that the visitor has clicked. Its explanation stays until the run, the time or the selection changes. */
+interface FollowedStep {
+  readonly explanation: Explanation | Story;
+  readonly recording: Recording;
+  readonly at: number;
+  readonly selection: Selection | undefined;
+}
+
 export function SidePanel({
   playground,
   moment,
@@ -49,21 +57,33 @@ export function SidePanel({
   const { recording, branches, plan } = playground;
   const explained = useExplanation(recording, moment, selection);
   // A broken rule is shown with its causes.
-  const explanation = selection === undefined && brokenRuleStory !== undefined ? brokenRuleStory : explained;
+  const current = selection === undefined && brokenRuleStory !== undefined ? brokenRuleStory : explained;
+  const [followed, follow] = useState<FollowedStep>();
+  const isAtStep = followed?.recording === recording && followed.at === moment.at && followed.selection === selection;
+  const explanation = isAtStep ? followed.explanation : current;
+  const isStory = explanation !== undefined && "badge" in explanation;
   const goTo = (event: number) => playground.goTo(recording.event(event).at);
   const reasons = explanation && (
-    <section class={explanation === brokenRuleStory ? "why story" : "why"}>
+    <section class={isStory ? "why story" : "why"}>
       <h2>
         <PhraseText phrase={explanation.question} />
       </h2>
-      <Causes steps={explanation.steps} withTimes={explanation === brokenRuleStory} goTo={goTo} />
+      <Causes
+        steps={explanation.steps}
+        withTimes={isStory}
+        goTo={(event) => {
+          playground.isPlaying = false;
+          goTo(event);
+          follow({ explanation, recording, selection, at: playground.at });
+        }}
+      />
     </section>
   );
   return (
     <aside class="panel side" aria-label="Explanation">
       {children !== undefined && <div class="tutor">{children}</div>}
       <div class="told">
-        {explanation === brokenRuleStory && reasons}
+        {isStory && reasons}
         <section>
           <h2>What happens</h2>
           <EventList
@@ -74,7 +94,7 @@ export function SidePanel({
             linesAfter={playground.isFutureHidden ? 0 : LINES_AFTER}
           />
         </section>
-        {explanation !== brokenRuleStory && reasons}
+        {!isStory && reasons}
         {(branches.length > 1 || plan.opened !== undefined) && <Branches playground={playground} />}
         <RunSettingsPanel playground={playground} files={files} />
       </div>
