@@ -23,11 +23,13 @@ export async function search(
   const tests = parseQuery(recording, query);
   if (tests.length === 0) return undefined;
   const events = new Uint8Array(recording.eventCount + 1);
+  const invocationOf = invocationFinder(recording);
   let count = 0;
   for (let number = 1; number < events.length; number++) {
     const event = recording.event(number);
     const sent = matchingSend(recording, event);
-    if (tests.every((test) => test(event) || (sent !== undefined && test(sent)))) {
+    const related = [event, sent, invocationOf(sent ?? event)].filter((each) => each !== undefined);
+    if (tests.every((test) => related.some(test))) {
       events[number] = 1;
       count++;
     }
@@ -61,6 +63,21 @@ function parseQuery(recording: Recording, query: string): readonly Test[] {
 function matchingSend(recording: Recording, end: TraceEvent): TraceEvent | undefined {
   if (end.type !== "deliver" && end.type !== "drop") return undefined;
   return recording.sendOf(recording.messages.rowOf(end.id));
+}
+
+/** Returns a function that finds the client's call to which a message or a return belongs. They match by its content. */
+function invocationFinder(recording: Recording): (event: TraceEvent) => TraceEvent | undefined {
+  const { operations } = recording;
+  // The messages of a course run don't name their operation.
+  const byMessage = new Map<TraceEvent, TraceEvent>();
+  for (const { invoked, attempts } of operations.all) {
+    for (const { event } of attempts.flatMap((attempt) => [attempt, ...attempt.answers]))
+      byMessage.set(recording.event(event), invoked);
+  }
+  return (event) =>
+    "operation" in event && event.operation !== undefined
+      ? operations.of(event.operation)?.invoked
+      : byMessage.get(event);
 }
 
 function termOf(recording: Recording, event: TraceEvent): number | undefined {
