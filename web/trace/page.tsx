@@ -141,9 +141,13 @@ function OpenRun({
   const [query, setQuery] = useState("");
   const [found, setFound] = useState<SearchResult>();
   const [isSaving, setSaving] = useState(false);
+  const [saveProblem, setSaveProblem] = useState<string>();
   const save = (): void => {
     setSaving(true);
-    saveAsPage(source).finally(() => setSaving(false));
+    setSaveProblem(undefined);
+    saveAsPage(source)
+      .catch((error: Error) => setSaveProblem(error.message))
+      .finally(() => setSaving(false));
   };
   const searchInput = useRef<HTMLInputElement>(null);
 
@@ -190,6 +194,11 @@ function OpenRun({
           {isSaving ? "Saving" : "Save as HTML"}
         </button>
       </TopBar>
+      {saveProblem !== undefined && (
+        <p class="notice" role="alert">
+          The page was not saved. {saveProblem}
+        </p>
+      )}
       {compared !== undefined && <Comparison runs={compared} palette={palette} onClose={onEndComparison} />}
       {compared === undefined &&
         reading !== undefined &&
