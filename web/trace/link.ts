@@ -1,5 +1,6 @@
 // The view's state in the URL fragment, so that a copied link shows the same view.
-import type { Question } from "../../src/lab/explain/index.ts";
+import { useLayoutEffect } from "preact/hooks";
+import type { Question, Recording } from "../../src/lab/explain/index.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
 
 export interface Link {
@@ -9,9 +10,9 @@ export interface Link {
   readonly member?: string;
 }
 
-/** Parses `#event=11673&from=8130&to=8206&member=n3`. Unrecognized parts are ignored. */
-export function readLink(): Link {
-  const params = new URLSearchParams(location.hash.slice(1));
+/** Parses `#event=11673&from=8130&to=8206&member=n3`. `unrecognizedParts` lists what this ignores. */
+export function readLink(hash: string): Link {
+  const params = new URLSearchParams(hash.slice(1));
   const number = (name: string): number | undefined => {
     const value = Number(params.get(name) ?? Number.NaN);
     return Number.isFinite(value) && value >= 0 ? value : undefined;
@@ -24,13 +25,35 @@ export function readLink(): Link {
   };
 }
 
+/** Returns the parts of a fragment that are invalid, or that name something that the run does not have. */
+export function unrecognizedParts(hash: string, { eventCount, replicas, endMs }: Recording): readonly string[] {
+  const { event, range, member } = readLink(hash);
+  const used = [
+    ...(event !== undefined && event <= eventCount ? ["event"] : []),
+    ...(range !== undefined && range.from <= endMs ? ["from", "to"] : []),
+    ...(member !== undefined && replicas.includes(member) ? ["member"] : []),
+  ];
+  return [...new URLSearchParams(hash.slice(1))].filter(([name]) => !used.includes(name)).map((part) => part.join("="));
+}
+
+/** Calls `onChange` when the user enters another fragment. The page's own updates of the URL don't count. */
+export function useEnteredLink(onChange: () => void): void {
+  useLayoutEffect(() => {
+    addEventListener("hashchange", onChange);
+    return () => removeEventListener("hashchange", onChange);
+  }, []);
+}
+
 const WAIT_MS = 300;
 let pending: ReturnType<typeof setTimeout> | undefined;
 
 /** Browsers rate-limit changes of the URL, so it is updated when the user pauses. */
 export function writeLink({ range, event, member }: Link): void {
   clearTimeout(pending);
+  const replaced = location.hash;
   pending = setTimeout(() => {
+    // The user has entered a link whose event has not been handled yet.
+    if (location.hash !== replaced) return;
     const params = new URLSearchParams();
     if (event !== undefined) params.set("event", String(event));
     if (range !== undefined) {

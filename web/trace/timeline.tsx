@@ -14,6 +14,8 @@ import { hitTest, type PaintedPanel, paintTimeline, type TimelinePicture } from 
 export type Target =
   | { readonly kind: "message"; readonly row: number }
   | { readonly kind: "operation"; readonly operation: TracedOperation }
+  /** The number of hidden operations, and the height of the client area that would show them. */
+  | { readonly kind: "more"; readonly clientsHeight: number }
   | { readonly kind: "moment"; readonly ms: number; readonly member: string | undefined };
 
 export interface TimelineProps {
@@ -51,6 +53,7 @@ export function Timeline({
     if (panel === undefined) return undefined;
     const hit = hitTest(panel, { x, y });
     if (hit !== undefined && "row" in hit) return { kind: "message", row: hit.row };
+    if (hit !== undefined && "clientsHeight" in hit) return { kind: "more", ...hit };
     if (hit !== undefined) return { kind: "operation", operation: hit.operation };
     const member = members[Math.floor((y - heights.axis) / heights.lane)];
     return { kind: "moment", ms: msAt(panel.scale, x), member: y < heights.axis ? undefined : member };

@@ -11,6 +11,8 @@ export interface Needs {
   /** The desired height of the client area, and the space to leave below it, in px. */
   readonly clients: number;
   readonly below: number;
+  /** The height that the client area keeps even if the page must then scroll, in px. */
+  readonly clientsMin: number;
   readonly hasHeadings: boolean;
 }
 
@@ -19,7 +21,7 @@ export interface Needs {
  */
 export function useTimelineSize(
   element: RefObject<HTMLElement | null>,
-  { members, clients: clientsHeight, below, hasHeadings }: Needs,
+  { members, clients: clientsHeight, clientsMin, below, hasHeadings }: Needs,
 ): { readonly heights: TimelineHeights; readonly width: number } {
   const [viewport, setViewport] = useState({ height: 600, width: Number.MAX_VALUE, unit: 1, isNarrow: false });
   useLayoutEffect(() => {
@@ -38,9 +40,10 @@ export function useTimelineSize(
   // A panel's heading has two lines.
   const axis = Math.round((hasHeadings ? 47 : 28) * unit);
   const bar = 18 * unit;
-  if (isNarrow) return { heights: { axis, lane: 52 * unit, clients: CLIENTS_HEIGHT_MIN, bar }, width };
+  if (isNarrow)
+    return { heights: { axis, lane: 52 * unit, clients: Math.max(CLIENTS_HEIGHT_MIN, clientsMin), bar }, width };
   const lanes = height - axis - clientsHeight - below;
   const lane = Math.floor(Math.min(LANE.most, Math.max(LANE.least, lanes / unit / Math.max(1, members))) * unit);
-  const clients = Math.max(CLIENTS_HEIGHT_MIN, Math.floor(height - axis - lane * members - below) - 1);
+  const clients = Math.max(CLIENTS_HEIGHT_MIN, clientsMin, Math.floor(height - axis - lane * members - below) - 1);
   return { heights: { axis, lane, clients, bar }, width };
 }

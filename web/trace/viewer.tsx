@@ -1,6 +1,6 @@
 // The view of one run: its headline, its lanes, the logs at the cursor, and their explanations.
 import type { ComponentProps, CSSProperties, JSX } from "preact";
-import { useMemo, useRef } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import {
   type Explanation,
   type OrderSummary,
@@ -60,7 +60,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
     [recording, diagnosis, failureStory],
   );
   const whole = wholeRunRange(recording, progress);
-  const { view, event, isAtCause, index, actions } = useView({
+  const { view, event, isAtCause, index, unrecognized, actions } = useView({
     reading,
     members,
     whole,
@@ -89,9 +89,14 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
   const { heights, width } = useTimelineSize(grid, {
     members: members.length,
     clients: clientsHeight({ isDiagnosisShown, areLogsShown: hasLogs(state) }),
+    clientsMin: view.clientsHeight ?? 0,
     below: orderHeight(order),
     hasHeadings: allPanels.length > 1,
   });
+  // The expanded client area extends below the window.
+  useLayoutEffect(() => {
+    if (view.clientsHeight !== undefined) grid.current?.querySelector(".timeline")?.scrollIntoView({ block: "end" });
+  }, [view.clientsHeight]);
   const { panels, tabs } = usePanels(allPanels, width);
   const shownRange = view.range ?? (shownScene && rangeAcross(panels));
   // With several panels, hide the operations that are unrelated to the failure.
@@ -105,12 +110,25 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
       onPick={(replica, entry) => actions.ask({ kind: "entry", replica, index: entry, event: stateEvent })}
     />
   );
+  const diagnosisPanel = (
+    <DiagnosisPanel
+      recording={recording}
+      failureStory={failureStory}
+      causes={diagnosis?.causes ?? []}
+      goTo={(step) => actions.goTo(step, { isAtDiagnosisStep: true })}
+    />
+  );
   let moment: ComponentProps<typeof HeadlineBar>["moment"];
   if (isDiagnosisShown) moment = { kind: "cause" };
   else if (isOverview) moment = { kind: "whole" };
   else moment = { kind: "event", event: stateEvent, isChosen: hasCursor };
   return (
     <main class="viewer">
+      {unrecognized.length > 0 && (
+        <p class="notice" role="alert">
+          These parts of the link were not recognized: {unrecognized.join(", ")}.
+        </p>
+      )}
       <HeadlineBar
         name={name}
         reading={reading}
@@ -188,12 +206,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
                   </button>
                 </div>
               )}
-              <DiagnosisPanel
-                recording={recording}
-                failureStory={failureStory}
-                causes={diagnosis?.causes ?? []}
-                goTo={actions.goTo}
-              />
+              {diagnosisPanel}
               {logs && (
                 <section class="named-logs">
                   <h2>Logs at {seconds(recording.event(stateEvent).at)}</h2>
@@ -204,15 +217,16 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
           )}
           {moment.kind === "event" && (
             <>
-              {logs}
+              {view.isAtDiagnosisStep === true ? diagnosisPanel : logs}
               <Explanations
                 recording={recording}
                 event={event}
                 line={line}
                 answer={answer}
                 isAsked={view.question !== undefined}
-                goTo={actions.goTo}
+                goTo={(step) => actions.goTo(step, question && { question })}
               />
+              {view.isAtDiagnosisStep === true && logs && <section class="named-logs">{logs}</section>}
             </>
           )}
         </div>
@@ -264,6 +278,7 @@ function wholeRunRange(recording: Recording, { state, fraction }: Progress): Tim
 function tooltipText(recording: Recording, target: Target): string | undefined {
   if (target.kind === "message") return plainLine(recording, recording.messages.sent.values[target.row] ?? 1);
   if (target.kind === "moment") return undefined;
+  if (target.kind === "more") return "Click to show the hidden operations";
   const { returnedEvent, event } = target.operation;
   return plainLine(recording, returnedEvent ?? event);
 }

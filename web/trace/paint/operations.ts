@@ -85,7 +85,7 @@ export function operationsThatFit(
   return above(height).length === operations.length ? operations : above(height - MORE_HEIGHT * unit);
 }
 
-/** Paints the number of hidden operations, such as "4 more", below the last row. */
+/** Paints the number of hidden operations, such as "4 more", below the last row, as a link. */
 export function paintMore(
   context: CanvasRenderingContext2D,
   palette: Palette,
@@ -96,7 +96,22 @@ export function paintMore(
   context.textAlign = "left";
   context.textBaseline = "middle";
   context.fillStyle = palette.ink2;
-  context.fillText(`${count} more`, scale.left + 6, top + height - (MORE_HEIGHT / 2 - 1) * unit);
+  const [text, x, y] = [`${count} more`, scale.left + 6, top + height - (MORE_HEIGHT / 2 - 1) * unit];
+  context.fillText(text, x, y);
+  context.fillRect(x, y + 7 * unit, context.measureText(text).width, 1);
+}
+
+/** Whether a y coordinate is in the line of `paintMore`. */
+export function isOnMore(
+  y: number,
+  { unit, top, height }: Pick<OperationsPicture, "unit" | "top" | "height">,
+): boolean {
+  return y >= top + height - MORE_HEIGHT * unit;
+}
+
+/** The height of a client area in which all rows fit. */
+export function heightOfRows({ rows, unit }: Pick<OperationsPicture, "rows" | "unit">): number {
+  return Math.ceil(rowY({ top: 0, unit }, Math.max(...rows.values()) + 1));
 }
 
 export function paintOperations(

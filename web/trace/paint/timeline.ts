@@ -13,6 +13,8 @@ import { type ArrowsPicture, arrowPathOf, type Highlight, paintArrows } from "./
 import { DetailSelector } from "./detail.ts";
 import { paintLabels } from "./labels.ts";
 import {
+  heightOfRows,
+  isOnMore,
   OperationRows,
   operationCapacity,
   operationsThatFit,
@@ -71,6 +73,8 @@ export interface PaintedPanel {
   readonly operations: readonly TracedOperation[];
   readonly operationRows: ReadonlyMap<number, number>;
   readonly arrows: ArrowsPicture;
+  /** The height of the client area, if some operations don't fit into it. */
+  readonly overflowsAt: number | undefined;
 }
 
 const GAP = 14;
@@ -183,8 +187,8 @@ function paintPanel(
   const area = { scale, unit, top: lanesEnd, height: heights.clients };
   const shown = operationsThatFit(operations, { ...area, rows: operationRows });
   // The comparison view has no client area.
-  if (shown.length < operations.length && heights.clients > 0)
-    paintMore(context, palette, operations.length - shown.length, area);
+  const overflows = shown.length < operations.length && heights.clients > 0;
+  if (overflows) paintMore(context, palette, operations.length - shown.length, area);
   const clients = {
     ...area,
     rows: operationRows,
@@ -203,7 +207,14 @@ function paintPanel(
   paintArrows(context, palette, arrows);
   paintLabels(context, palette, arrows, labelBoxes);
   paintOperationLabels(context, palette, shown, clients);
-  return { scale, rows, operations: shown, operationRows, arrows };
+  return {
+    scale,
+    rows,
+    operations: shown,
+    operationRows,
+    arrows,
+    overflowsAt: overflows ? heights.clients : undefined,
+  };
 }
 
 function paintHeading(
@@ -242,15 +253,17 @@ function paintViolations(
   }
 }
 
-/** Finds the message or operation at a point, if any. */
+/** Finds the message or operation at a point. For the line of hidden operations, returns the height that they need. */
 export function hitTest(
-  { scale, rows, operations, operationRows, arrows }: PaintedPanel,
+  { scale, rows, operations, operationRows, arrows, overflowsAt }: PaintedPanel,
   { x, y }: { readonly x: number; readonly y: number },
-): { readonly row: number } | { readonly operation: TracedOperation } | undefined {
+): { readonly row: number } | { readonly operation: TracedOperation } | { readonly clientsHeight: number } | undefined {
   const { recording, layout } = arrows;
   const lanesEnd = layout.top + layout.laneHeight * (layout.members ?? recording.replicas).length;
   if (y > lanesEnd) {
     const unit = layout.barHeight / BAR_HEIGHT;
+    if (overflowsAt !== undefined && isOnMore(y, { unit, top: lanesEnd, height: overflowsAt }))
+      return { clientsHeight: heightOfRows({ rows: operationRows, unit }) };
     const operation = operations.find(({ invoked, returned }) => {
       const line = rowY({ top: lanesEnd, unit }, operationRows.get(invoked.operation) ?? 0);
       const [from, to] = [xAt(scale, invoked.at), xAt(scale, returned?.at ?? scale.to)];

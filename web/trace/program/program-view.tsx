@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { seconds } from "../../../src/lab/explain/index.ts";
+import { useEnteredLink } from "../link.ts";
 import type { LoadedTrace } from "../use-reading.ts";
 import { VerdictBadge } from "../verdict-badge.tsx";
 import { caveatOf, type Gap, type Row, rowsOf, SHARED_COLUMN, withGaps } from "./rows.ts";
@@ -31,6 +32,7 @@ export function ProgramView({
   const rows = useMemo(() => (isFullyLoaded ? rowsOf(recording) : []), [recording, isFullyLoaded]);
   const caveat = useMemo(() => (isFullyLoaded ? caveatOf(recording) : undefined), [recording, isFullyLoaded]);
   const [showsMembers, setShowsMembers] = useState(location.hash !== "");
+  useEnteredLink(() => setShowsMembers(location.hash !== ""));
   if (rows.length === 0) return children(runs);
   const controls = (
     <>
