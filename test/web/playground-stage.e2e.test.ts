@@ -122,7 +122,7 @@ test("each action that is not carried out is reported with its reason", () => {
     ["crash:a1@900 restart:a1@950 put:a3:k0:a@1000 get:a1:k0@1000 crash:a9@1100", /“crash a9”.*no such member/],
     ["crash:a1@1000 pause:a1@1100", /“pause a1”.*a1 is down/],
     ["crash:a1@1000 lease:a1:1:2@1100", /a1 is down/],
-    ["campaign:a1@1000", /“a1 campaigns”.*hears from a leader/],
+    ["campaign:a1@1000", /“a1 campaigns”.*heard from a leader/],
     ["lead:a1:a2@1000", /is not the leader/],
     ["add:a3:a6@1500 lead:a3:a6@2500", /“hand over to a6”.*voting follower/],
     ["add:a3:a6@1500 add:a3:a7@1500", /“add a7”/],

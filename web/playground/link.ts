@@ -135,7 +135,7 @@ async function parseCompressedField(
     const { done, opened } = JSON.parse(await decompressed(text));
     const isScenario =
       opened === undefined || [opened.settings.nodes, opened.settings.voters, opened.decisions].every(Array.isArray);
-    return typeof done === "string" && isScenario ? { done, opened } : undefined;
+    return (done === undefined || typeof done === "string") && isScenario ? { done, opened } : undefined;
   } catch {
     return undefined;
   }
