@@ -117,15 +117,29 @@ const withoutCollectionModels: Plugin = {
   },
 };
 
-/** No scenario takes a backup, so the playground's members don't need to write etcd's file format. */
-const withoutBackups: Plugin = {
-  name: "without-backups",
+/**
+ * The modules that the playground's simulator imports, but never calls: no scenario takes a backup, and the playground
+ * generates no random faults and runs no liveness phase.
+ */
+const UNCALLED_MODULES = [
+  "db/mvcc/backup.ts",
+  "db/auth/backup.ts",
+  "lab/simulator/liveness.ts",
+  "lab/simulator/database/database-chaos.ts",
+  "lab/simulator/database/lagging-follower.ts",
+  "lab/simulator/database/catch-up.ts",
+  "lab/simulator/database/quiesce.ts",
+].map((file) => path.join(root, "src", file));
+
+const withoutUncalledModules: Plugin = {
+  name: "without-uncalled-modules",
   setup({ onLoad }) {
-    onLoad({ filter: /[\\/]src[\\/]db[\\/](?:mvcc|auth)[\\/]backup\.ts$/ }, ({ path: file }) => {
-      const functions = readFileSync(file, "utf8").match(/(?<=^export function\*? )\w+/gm) ?? [];
+    onLoad({ filter: /[\\/]src[\\/].*\.ts$/ }, ({ path: file }) => {
+      if (!UNCALLED_MODULES.includes(file)) return undefined;
+      const names = readFileSync(file, "utf8").match(/(?<=^export (?:function\*?|class) )\w+/gm) ?? [];
       return {
-        contents: `function absent() { throw new Error("this page was built without backups"); }
-          export { ${functions.map((name) => `absent as ${name}`).join(", ")} };`,
+        contents: `function absent() { throw new Error("this page was built without ${path.basename(file)}"); }
+          export { ${names.map((name) => `absent as ${name}`).join(", ")} };`,
       };
     });
   },
@@ -149,7 +163,7 @@ const fileText: Plugin = {
     const textOf = async (name: string, { path: file }: { readonly path: string }): Promise<OnLoadResult> => {
       const plugins =
         file === PLAYGROUND_WORKER
-          ? [plantedBugs, withoutJsonSchema, withoutUnusedZodUtilities, withoutBackups, withoutUnusedReexports]
+          ? [plantedBugs, withoutJsonSchema, withoutUnusedZodUtilities, withoutUncalledModules, withoutUnusedReexports]
           : [];
       const { outputFiles, metafile } = await build({
         ...options,
