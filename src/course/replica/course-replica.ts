@@ -192,12 +192,12 @@ export class CourseReplica {
     this.#persist(hardState === undefined ? { entries } : { entries, hardState });
     this.#outbox.sendRaft(ready.messagesAfterPersist, now);
     for (const entry of committedEntries) this.#apply(entry, now);
-    if (ready.role === "leader") {
-      const lastEntry = committedEntries.at(-1);
-      if (lastEntry !== undefined) this.#responses.respondThrough(lastEntry.index, now);
-      for (const { context } of ready.readStates) this.#leadership.confirmed(context, now);
-    }
     this.#node.advance(ready);
+    if (ready.role !== "leader") return;
+    // After `advance`, so that a confirmed get finds these entries applied, and need not go through the log.
+    const lastEntry = committedEntries.at(-1);
+    if (lastEntry !== undefined) this.#responses.respondThrough(lastEntry.index, now);
+    for (const { context } of ready.readStates) this.#leadership.confirmed(context, now);
   }
 
   #apply(entry: Entry, now: number): void {
