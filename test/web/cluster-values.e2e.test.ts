@@ -44,6 +44,8 @@ test("the user chooses between text and escaped bytes, and sees the size", { ski
   const page = await openUi(cluster.member(0));
   const typed = "\\x00\\xff\\x01";
   await startNewKey(page, "typed");
+  await valueField(page).fill("no\u00a0break");
+  await page.getByText("This text contains invisible characters.").waitFor();
   await valueField(page).fill(typed);
   await sizeIs(page, 12);
   await assertAccessible(page);

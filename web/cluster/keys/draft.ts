@@ -16,13 +16,18 @@ export interface Draft {
 
 /** Invariant: `bytesOfDraft(draftOf(value)) === value`. */
 export function draftOf(value: Bytes): Draft {
+  return textDraftOf(value) ?? escapedDraftOf(value);
+}
+
+/** Returns undefined if a text field cannot hold the value. */
+export function textDraftOf(value: Bytes): Draft | undefined {
   const text = textOf(value);
   // Escape a byte order mark, because the user could otherwise delete it or type before it without noticing.
   if (text !== undefined && !text.includes("\ufeff")) {
     if (!text.includes("\r")) return { text, notation: "plain" };
     if (!/\r(?!\n)|(?<!\r)\n/.test(text)) return { text: text.replaceAll("\r\n", "\n"), notation: "crlf" };
   }
-  return escapedDraftOf(value);
+  return undefined;
 }
 
 export function escapedDraftOf(value: Bytes): Draft {

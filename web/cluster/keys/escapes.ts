@@ -55,6 +55,11 @@ export function distinctPieces(bytes: Bytes, layout: Layout): readonly Piece[] {
   return [...pieces.flat(), ...splitIntoPieces(bytes.slice(from), layout)];
 }
 
+/** Whether the text has characters that would be escaped in the layout "lines". */
+export function hasInvisibleCharacters(text: string): boolean {
+  return INVISIBLE.test(text.replace(/[\n\t]/g, ""));
+}
+
 /** Backslashes are doubled, so that `unescaped` returns the same bytes. */
 export function escaped(bytes: Bytes, layout: Layout): string {
   return splitIntoPieces(bytes, layout)

@@ -3,8 +3,8 @@ import type { JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Bytes } from "../bytes.ts";
 import { pluralize } from "../numbers.ts";
-import { bytesOfDraft, type Draft, draftOf, escapedDraftOf, type Notation, pasteInto } from "./draft.ts";
-import { splitIntoPieces } from "./escapes.ts";
+import { bytesOfDraft, type Draft, draftOf, escapedDraftOf, type Notation, pasteInto, textDraftOf } from "./draft.ts";
+import { hasInvisibleCharacters } from "./escapes.ts";
 
 const NOTES: Readonly<Record<Notation, string>> = {
   plain: "",
@@ -83,16 +83,14 @@ export function ValueField({ editor, rows, autofocus = false }: ValueFieldProps)
 }
 
 /** Points out text that may not stand for the bytes that the user expects. */
-function TextHints({ editor: { draft, value, setDraft } }: { readonly editor: Editor }): JSX.Element {
-  const hasInvisible = useMemo(
-    () => splitIntoPieces(value.replaceAll("\r\n", "\n"), "lines").some(({ isEscape }) => isEscape),
-    [value],
-  );
+function TextHints({ editor: { draft, setDraft } }: { readonly editor: Editor }): JSX.Element {
   const decode = (): void =>
     setDraft({ text: draft.text.replaceAll("\n", draft.notation === "crlf" ? "\\r\n" : "\n"), notation: "escaped" });
   return (
     <>
-      {hasInvisible && <p>This text contains invisible characters. To see them, change the format.</p>}
+      {hasInvisibleCharacters(draft.text) && (
+        <p>This text contains invisible characters. To see them, change the format.</p>
+      )}
       {/\\x[0-9a-f]{2}/i.test(draft.text) && (
         <p>
           In text, \xNN is four characters.{" "}
@@ -108,7 +106,7 @@ function TextHints({ editor: { draft, value, setDraft } }: { readonly editor: Ed
 /** Changing the format never changes the bytes, so "Text" is unavailable for bytes that a text field cannot hold. */
 export function FormatChoice({ editor: { draft, value, setDraft } }: { readonly editor: Editor }): JSX.Element {
   const isEscaped = draft.notation === "escaped";
-  const asText = useMemo(() => (isEscaped ? draftOf(value) : draft), [draft]);
+  const asText = useMemo(() => (isEscaped ? textDraftOf(value) : draft), [draft]);
   return (
     <div class="format" role="radiogroup" aria-label="Format">
       <label class="option">
@@ -116,8 +114,8 @@ export function FormatChoice({ editor: { draft, value, setDraft } }: { readonly 
           type="radio"
           name="format"
           checked={!isEscaped}
-          disabled={asText.notation === "escaped"}
-          onChange={() => setDraft(asText)}
+          disabled={asText === undefined}
+          onChange={() => asText && setDraft(asText)}
         />
         Text
       </label>
