@@ -24,51 +24,53 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
   const leader = findLeader(members);
   const chosen = members.find(({ id }) => id === selectedId);
   return (
-    <div class="members">
-      <table>
-        <thead>
-          <tr>
-            <th scope="col">Member</th>
-            <th scope="col">Log</th>
-            <th scope="col">Disk sync</th>
-            <th scope="col">Database</th>
-            <th scope="col" class="address">
-              <span class="for-readers">Address</span>
-            </th>
-          </tr>
-        </thead>
-        <tbody>
-          {members.map((member) => (
-            <tr key={member.id}>
-              <th scope="row">
-                {mayChange ? (
-                  <button
-                    type="button"
-                    class="act"
-                    title={`Change ${member.name || "the new member"}`}
-                    onClick={() => setSelectedId(member.id)}
-                  >
-                    <Label member={member} isOutdated={state.isOutdated} />
-                  </button>
-                ) : (
-                  <Label member={member} isOutdated={state.isOutdated} />
-                )}
+    <>
+      <div class="members">
+        <table>
+          <thead>
+            <tr>
+              <th scope="col">Member</th>
+              <th scope="col">Log</th>
+              <th scope="col">Disk sync</th>
+              <th scope="col">Database</th>
+              <th scope="col" class="address">
+                <span class="for-readers">Address</span>
               </th>
-              {member.isUp && member.figures !== undefined && !state.isOutdated ? (
-                <StatusCells member={member} leader={leader} state={state} />
-              ) : (
-                <td colSpan={4} class="silent">
-                  {state.isOutdated ? outdatedText(member, now) : noReportText(member, now)}
-                </td>
-              )}
             </tr>
-          ))}
-        </tbody>
-      </table>
+          </thead>
+          <tbody>
+            {members.map((member) => (
+              <tr key={member.id}>
+                <th scope="row">
+                  {mayChange ? (
+                    <button
+                      type="button"
+                      class="act"
+                      title={`Change ${member.name || "the new member"}`}
+                      onClick={() => setSelectedId(member.id)}
+                    >
+                      <Label member={member} isOutdated={state.isOutdated} />
+                    </button>
+                  ) : (
+                    <Label member={member} isOutdated={state.isOutdated} />
+                  )}
+                </th>
+                {member.isUp && member.figures !== undefined && !state.isOutdated ? (
+                  <StatusCells member={member} leader={leader} state={state} />
+                ) : (
+                  <td colSpan={4} class="silent">
+                    {state.isOutdated ? outdatedText(member, now) : noReportText(member, now)}
+                  </td>
+                )}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
       {chosen !== undefined && (
         <MemberActions calls={calls} state={state} member={chosen} close={() => setSelectedId(undefined)} />
       )}
-    </div>
+    </>
   );
 }
 
