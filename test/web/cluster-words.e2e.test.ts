@@ -3,16 +3,17 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { RoleChange } from "../../src/server/ui/status.ts";
 import { bytesOf, prefixEnd } from "../../web/cluster/bytes.ts";
-import type { MemberState } from "../../web/cluster/cluster-state.ts";
+import { ClusterState, type MemberState } from "../../web/cluster/cluster-state.ts";
 import { headlineOf } from "../../web/cluster/headline.ts";
 import { changesBetween } from "../../web/cluster/keys/difference.ts";
 import { readLevel } from "../../web/cluster/keys/key-tree.ts";
 import { mayChange, mayReadPrefix, permittedKeys } from "../../web/cluster/keys/rights.ts";
 import type { KeyValue, MemberCalls, RangeQuery } from "../../web/cluster/member-calls.ts";
+import { leaderGapsOf } from "../../web/cluster/members/lanes.ts";
 
-/** Returns the headline for a cluster. "L" is a leader, "F" a follower, "l" a learner, and "-" is unreachable. */
-function said(members: string): string {
-  const states = Array.from(members, (letter, place): MemberState => {
+/** "L" is a leader, "F" a follower, "l" a learner, and "-" is unreachable. */
+function statesOf(members: string): readonly MemberState[] {
+  return Array.from(members, (letter, place): MemberState => {
     const role: RoleChange["role"] = letter === "L" ? "leader" : "follower";
     const figures = {
       now: 0,
@@ -28,15 +29,25 @@ function said(members: string): string {
       quotaBytes: 0,
       alarms: [],
       seconds: [],
-      standings: [],
+      standings: [{ at: -1, role, term: 1 }],
       links: [],
     };
     const urls = { clientUrls: [], peerUrls: [] };
     const name = `m${place + 1}`;
     return { id: name, name, ...urls, isLearner: letter === "l", isUp: letter !== "-", figures, heardAt: 0 };
   });
-  return headlineOf(states, { pauses: [], now: 0 }).first;
 }
+
+function said(members: string): string {
+  return headlineOf(statesOf(members), { pauses: [], now: 0 }).first;
+}
+
+test("losing contact with the leader that serves the page is not shown as a time without a leader", () => {
+  const state = new ClusterState();
+  state.add({ self: "m1", isWritable: true, hasGateway: true, members: statesOf("LFF") }, 0);
+  state.markOutdated();
+  assert.deepEqual(leaderGapsOf(state, 5000), []);
+});
 
 test("the headline says how many more failures the cluster tolerates", () => {
   assert.equal(said("LFF"), "All 3 members are up. The cluster tolerates one failure.");

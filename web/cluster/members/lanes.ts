@@ -116,7 +116,8 @@ export function leaderGapsOf(state: ClusterState, now: number): readonly LeaderG
       });
     last = last === undefined || lead.to >= last.to || lead.term > last.term ? lead : last;
   }
-  if (last !== undefined && last.to < now)
+  // Without a current status, the page cannot know whether another member has taken over.
+  if (last !== undefined && last.to < now && !state.isOutdated)
     gaps.push({ from: last.to, to: now, before: last.id, after: undefined, term: undefined });
   return gaps;
 }
