@@ -57,6 +57,8 @@ export interface CommandOptions {
   readonly extraWords?: readonly string[];
   /** Matches output that shows that the program completed. If it matches, exit status 1 is a result, not an error. */
   readonly verdict?: RegExp;
+  /** A directory to search for programs before the PATH. */
+  readonly programDirectory?: string | undefined;
   /** Interrupts the program, whose exit status is then ignored. */
   readonly signal?: AbortSignal;
 }
@@ -64,12 +66,13 @@ export interface CommandOptions {
 /** Runs a command in this checkout, splitting it at spaces, and forwards its stderr. Throws Refusal if it fails. */
 export async function runCommand(
   command: string,
-  { extraWords = [], verdict, signal }: CommandOptions = {},
+  { extraWords = [], verdict, programDirectory, signal }: CommandOptions = {},
 ): Promise<Printed> {
   console.error(`  ${command}`);
   const [name = "", ...words] = command.split(" ");
   const program = new RunningProgram(name, [...words, ...extraWords], {
     cwd: ROOT,
+    ...(programDirectory && { env: { PATH: `${programDirectory}:${process.env["PATH"]}` } }),
     input: "",
     onStderr: (text) => process.stderr.write(text),
   });
