@@ -6,7 +6,6 @@ import type { ClientHistory } from "./clients/history.ts";
 import type { Action, UntimedAction } from "./faults/decisions.ts";
 import type { Reject } from "./faults/rejection.ts";
 import type { MachineIdentity, SimulatedMachine } from "./machine/machine.ts";
-import type { SimulatedNetwork } from "./network/network.ts";
 import type { Rates } from "./settings.ts";
 
 /** The parts of a run that depend on the system under test. */
@@ -72,7 +71,8 @@ export interface ChaosPorts {
 /** The part of the simulation that the final checks use. */
 export interface QuiescingWorld {
   readonly leader: SimulatedMachine | undefined;
-  readonly network: Pick<SimulatedNetwork<never>, "partition">;
+  /** Cuts exactly these links, such as "n1>n2". */
+  partition(cut: readonly string[]): void;
   /** Restarts all nodes that stayed faulty, and heals all links. */
   restoreAll(): void;
   /** Runs for `duration` virtual ms, or until `done` holds. Returns whether it held. */

@@ -169,8 +169,13 @@ export class World
     this.system.end?.(this, this.#history);
   }
 
+  partition(cut: readonly string[]): void {
+    this.network.partition(cut);
+    this.journal.emit(() => trace.partition(this.journal.at, { cut, nodes: this.settings.nodes }));
+  }
+
   restoreAll(): void {
-    this.network.partition([]);
+    this.partition([]);
     for (const machine of this.machines) {
       machine.staysFaulty = false;
       machine.start();
@@ -306,6 +311,10 @@ export class World
     this.journal.note(EVENT_CODES.crashed, machine.number, why.length, 0);
     if (this.isTraced)
       this.journal.emitAll(replicaTrace.crashEvents(this.journal.at, { replica: machine, why, damage }));
+  }
+
+  resumed({ id: replica }: SimulatedMachine): void {
+    this.journal.emit(() => ({ type: "resume", at: this.journal.at, replica }));
   }
 
   traceObservation({ id: replica }: SimulatedMachine, what: () => string): void {

@@ -70,9 +70,9 @@ export function checkLossyReplay(
   for (let cuts = prng.integer({ from: 1, to: CUTS_MAX }); cuts > 0 && catchUp.isReplaying; cuts--) {
     coverage.increment("link cut during a replay from the WAL");
     // Each cut is shorter than an election timeout, so the leader keeps its WAL for the follower.
-    world.network.partition(prng.pick([[entries], [entries], [responses], [entries, responses]]));
+    world.partition(prng.pick([[entries], [entries], [responses], [entries, responses]]));
     world.run(prng.float() * timeoutMs);
-    world.network.partition([]);
+    world.partition([]);
     world.run(prng.float() * WRITE_INTERVAL * timeoutMs);
   }
   if (world.run(WRITES_MAX * WRITE_INTERVAL * timeoutMs, () => catchUp.isComplete || catchUp.isLeaderDeposed)) return;

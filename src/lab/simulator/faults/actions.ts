@@ -30,8 +30,7 @@ export function perform(world: World, action: Action, reject: Reject = () => und
       pause(world, action);
       break;
     case "partition":
-      network.partition(action.cut);
-      journal.emit(() => trace.partition(journal.at, { cut: action.cut, nodes: world.settings.nodes }));
+      world.partition(action.cut);
       break;
     case "clog":
       network.clog(action.link, action.ms);
@@ -83,14 +82,12 @@ function wipe(world: World, node: string, reject: Reject): void {
 }
 
 function pause(world: World, { node, ms }: Extract<Action, { type: "pause" }>): void {
-  const { journal, queue, coverage } = world;
+  const { journal, coverage } = world;
   const replica = world.machineOf(node);
   if (replica?.running === undefined) return;
   replica.pause(ms);
   coverage.increment("pauses");
-  if (!journal.isTraced) return;
   journal.emit(() => ({ type: "pause", at: journal.at, replica: node }));
-  queue.after(ms, () => journal.emit(() => ({ type: "resume", at: journal.at, replica: node })));
 }
 
 function delay(world: World, action: Extract<Action, { type: "hold" | "release" | "stall" }>): void {

@@ -38,6 +38,8 @@ export interface Environment {
   sent(from: SimulatedMachine, message: PeerMessage): void;
   respond(from: SimulatedMachine, response: ClientResponse): void;
   crashed(machine: SimulatedMachine, why: string, damage: CrashDamage): void;
+  /** Called when a pause ends, before the process handles the deferred events. */
+  resumed(machine: SimulatedMachine): void;
   /** Adds a client's observation to the trace. It has no other effect. */
   traceObservation(machine: SimulatedMachine, what: () => string): void;
 }
@@ -83,7 +85,8 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   readonly #crashPointCounts = new Map<Boundary, number>();
   /** When the next tick is planned, virtual ms. */
   #tickAt = 0;
-  #pausedUntil = 0;
+  /** The end of the current pause, virtual ms; undefined once the process has resumed. */
+  #pausedUntil: number | undefined;
   /** Events that arrived during a pause, in order. */
   #deferred: (() => void)[] = [];
   /** The end of the stall of each kind of step, virtual ms. */
@@ -169,7 +172,7 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
     if (this.running === undefined) return;
     this.previous = this.running;
     this.running = undefined;
-    this.#pausedUntil = 0;
+    this.#pausedUntil = undefined;
     this.#deferred = [];
     const damage = this.shutDown({ damage: parameters.damage, processOnly: parameters.processOnly ?? false });
     if (damage.isPowerLost && this.stalledMs("sync") > 0) this.world.coverage.increment("power lost during a stall");
@@ -203,8 +206,10 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   pause(ms: number): void {
     if (this.running === undefined) return;
     const { queue } = this.world;
-    this.#pausedUntil = Math.max(this.#pausedUntil, queue.now + ms);
-    queue.at(this.#pausedUntil, () => this.#resume());
+    this.#pausedUntil = Math.max(this.#pausedUntil ?? 0, queue.now + ms);
+    queue.at(this.#pausedUntil, () => {
+      if (!this.#isPaused) this.#resume();
+    });
   }
 
   /** Blocks newly started steps of these kinds until `ms` from now. */
@@ -226,7 +231,6 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   heal(): void {
     this.#isHealed = true;
     this.#stalledUntil.clear();
-    this.#pausedUntil = 0;
     this.#resume();
   }
 
@@ -262,11 +266,13 @@ export abstract class SimulatedMachine<Running extends Process = Process> implem
   }
 
   get #isPaused(): boolean {
-    return this.world.queue.now < this.#pausedUntil;
+    return this.world.queue.now < (this.#pausedUntil ?? 0);
   }
 
   #resume(): void {
-    if (this.#isPaused) return;
+    if (this.#pausedUntil === undefined) return;
+    this.#pausedUntil = undefined;
+    this.world.resumed(this);
     const deferred = this.#deferred;
     this.#deferred = [];
     for (const act of deferred) act();
