@@ -1,16 +1,17 @@
 // The headline above a page's drawing: one sentence on the cluster's state, and one on its cause.
 
 import { ownValue } from "../../base/index.ts";
-import type { RunView, TracedReplica, TraceEntry, TraceNodeId } from "../trace/index.ts";
+import type { RunView, TracedReplica, TraceEntry, TraceMembership, TraceNodeId } from "../trace/index.ts";
 import { actingLeader } from "./recording/acting-leader.ts";
-import { holdersOf } from "./recording/entries.ts";
 import type { LaneSpan } from "./recording/lanes.ts";
-import { formsQuorum, majoritySize, reachableFrom, votersOf } from "./recording/reach.ts";
+import { formsQuorum, majoritySize, membershipOf, reachableFrom, votersOf } from "./recording/reach.ts";
 import type { Recording } from "./recording/recording.ts";
-import { changesRole } from "./recording/role-transitions.ts";
+import { becomesLeader } from "./recording/role-transitions.ts";
+import { elapsedText } from "./text/elapsed.ts";
 import { code, type Phrase, say } from "./text/phrase.ts";
-import { count, durationText, entryName, listText, seconds } from "./text/words.ts";
-import { leadershipEndBefore, leadershipEndOf } from "./why/leadership-end.ts";
+import { tallyText } from "./text/tally.ts";
+import { count, entryName, listText, seconds } from "./text/words.ts";
+import { latestVictory, leadershipEndOf, previousVictory } from "./why/leadership-end.ts";
 
 /** The headline mentions an entry that stays uncommitted for this long. Replication normally takes milliseconds. */
 const SLOW_COMMIT_MS = 1000;
@@ -37,6 +38,8 @@ class Moment {
   readonly view: RunView;
   /** The leader with the highest term; any others have been replaced. */
   readonly leader: TraceNodeId | undefined;
+  /** The membership of that leader, or else of the latest one. */
+  readonly membership: TraceMembership;
   readonly voters: readonly TraceNodeId[];
 
   constructor(recording: Recording, event: number) {
@@ -44,7 +47,11 @@ class Moment {
     this.event = event;
     this.view = recording.stateAfter(event);
     this.leader = this.withRole("leader").toSorted((one, other) => this.termOf(other) - this.termOf(one))[0];
-    this.voters = votersOf(this.view, this.leader);
+    this.membership =
+      this.leader === undefined
+        ? (recording.memberships.at(this.at) ?? { voters: Object.keys(this.view.replicas) })
+        : membershipOf(this.view, this.leader);
+    this.voters = votersOf(this.membership);
   }
 
   get at(): number {
@@ -75,34 +82,37 @@ class Moment {
   }
 
   hasJustWon(leader: TraceNodeId): boolean {
-    const transition = this.recording.transitions.last(leader, this.event, changesRole);
+    const transition = this.recording.transitions.last(leader, this.event, becomesLeader);
     return transition !== undefined && transition.at === this.at && transition.after.term !== undefined;
   }
 }
 
 function electionHeadline(moment: Moment, leader: TraceNodeId): Headline {
   const title = say`${leader} wins the election for term ${moment.termOf(leader)}`;
-  const transition = moment.recording.transitions.last(leader, moment.event, ({ after }) => after.role === "leader");
-  const ending = transition && leadershipEndBefore(moment.recording, transition);
+  const { recording } = moment;
+  const victory = recording.transitions.last(leader, moment.event, becomesLeader);
+  const ending = victory && leadershipEndOf(recording, previousVictory(recording, victory), victory.event);
   return { title, ...(ending && { detail: say`${ending.text}.` }) };
 }
 
 function leaderHeadline(moment: Moment, leader: TraceNodeId): Headline {
-  const { voters, view } = moment;
+  const { voters, membership } = moment;
   const reach = moment.reachableVoters(leader);
   const isReported = moment.replica(leader).term !== undefined;
   const leads = isReported ? "leads" : "acts as the leader";
   const detail =
     oldLeaderDetail(moment, leader) ?? cutOffDetail(moment, { leader, reach }) ?? entryDetail(moment, leader);
   const withDetail = (title: Phrase): Headline => ({ title, ...(detail && { detail }) });
-  if (!formsQuorum(view, reach, leader)) {
-    const few = reach.length === 1 ? "no other member" : `only ${reach.length} of ${voters.length} members`;
+  if (!formsQuorum(membership, reach)) {
+    const few = reach.every((id) => id === leader)
+      ? "no other member"
+      : `only ${reach.length} of ${voters.length} members`;
     return withDetail(say`${leader} ${leads}, but reaches ${few}: no write can commit.`);
   }
   const waiting = waitingEntry(moment, leader);
   if (waiting !== undefined) {
     return withDetail(
-      say`${leader} leads, but ${entryName(waiting.entry)} has waited for ${durationText(waiting.ms)} to commit.`,
+      say`${leader} leads, but ${entryName(waiting.entry)} has waited for ${elapsedText({ from: waiting.since, to: moment.at })} to commit.`,
     );
   }
   if (reach.length === voters.length)
@@ -115,13 +125,13 @@ function leaderHeadline(moment: Moment, leader: TraceNodeId): Headline {
 function waitingEntry(
   { recording, view, at }: Moment,
   leader: TraceNodeId,
-): { readonly entry: TraceEntry; readonly ms: number } | undefined {
+): { readonly entry: TraceEntry; readonly since: number } | undefined {
   const { log, commitIndex = 0 } = view.replicas[leader] ?? {};
-  const entry = log?.entries.find(({ index }) => index > commitIndex);
+  const entry = log?.entries.find(({ index }) => index === commitIndex + 1);
   const origin = entry && recording.entries.origin(entry);
   if (entry === undefined || origin === undefined) return undefined;
-  const ms = at - recording.event(origin.event).at;
-  return ms < SLOW_COMMIT_MS ? undefined : { entry, ms };
+  const since = recording.event(origin.event).at;
+  return at - since < SLOW_COMMIT_MS ? undefined : { entry, since };
 }
 
 /** A leader of an earlier term that hasn't heard of the new one. */
@@ -133,18 +143,26 @@ function oldLeaderDetail(moment: Moment, leader: TraceNodeId): Phrase | undefine
 
 /** The members that are cut off or down, and the outcome of their newest entry. */
 function cutOffDetail(
-  { voters, recording, view, at }: Moment,
+  { voters, membership, recording, view, at }: Moment,
   { leader, reach }: { readonly leader: TraceNodeId; readonly reach: readonly TraceNodeId[] },
 ): Phrase | undefined {
   const missing = voters.filter((id) => !reach.includes(id));
   if (missing.length === 0) return undefined;
   if (missing.every((id) => view.replicas[id]?.status !== "up")) return absenceDetail(view, missing);
-  const since = recording.partitions.at(at)?.from;
-  if (since === undefined) return undefined;
+  const partition = recording.partitions.at(at);
+  if (partition === undefined) return undefined;
+  const far = missing.filter((id) => reachableFrom(partition, leader, [id]).length === 0);
+  const { from: since } = recording.partitions.firstOfSeries(
+    partition,
+    (span) => reachableFrom(span, leader, far).length === 0,
+  );
   // The smaller side is the one that is cut off.
-  const isolated = formsQuorum(view, reach, leader) ? missing : reach;
+  const near = voters.filter((id) => !far.includes(id));
+  const isolated = formsQuorum(membership, near)
+    ? far
+    : [...new Set([...near, leader])].filter((id) => id === leader || reach.includes(id));
   const cut = say`${listText(isolated)} ${isolated.length === 1 ? "has" : "have"} been cut off since ${seconds(since)}.`;
-  const lost = isolated === missing ? replacedEntry(view, { leader, missing }) : undefined;
+  const lost = isolated === far ? replacedEntry(view, { leader, missing: far }) : undefined;
   if (lost === undefined || recording.entries.commitOf(lost.entry.index)?.term === lost.entry.term) return cut;
   return say`${cut} The newest entry of ${lost.replica}, ${entryName(lost.entry)}, never committed: ${leader} has another one in its place.`;
 }
@@ -170,13 +188,13 @@ function replacedEntry(
 }
 
 /** The replication progress of the first uncommitted entry. */
-function entryDetail({ view, voters }: Moment, leader: TraceNodeId): Phrase | undefined {
+function entryDetail({ recording, event, view, membership }: Moment, leader: TraceNodeId): Phrase | undefined {
   const { log, commitIndex = 0, term } = view.replicas[leader] ?? {};
-  const next = log?.entries.find(({ index }) => index > commitIndex);
+  const next = log?.entries.find(({ index }) => index === commitIndex + 1);
   if (next === undefined) return undefined;
-  const holders = holdersOf(view, next).filter((id) => voters.includes(id));
-  const copies = say`${capitalized(entryName(next))} is on ${holders.length} of ${voters.length} disks`;
-  if (!formsQuorum(view, holders, leader)) return say`${copies}, and commits when a majority has it.`;
+  const holders = recording.holdersOf(next, event);
+  const copies = say`${capitalized(entryName(next))} is on ${tallyText(membership, holders, "disks")}`;
+  if (!formsQuorum(membership, holders)) return say`${copies}, and commits when a majority has it.`;
   if (term !== undefined && next.term < term)
     return say`${copies}. It is from term ${next.term}, so it commits with the first entry of term ${term}.`;
   return say`${copies}: a majority has it.`;
@@ -190,9 +208,10 @@ function capitalized([first, ...rest]: Phrase): Phrase {
 }
 
 function leaderlessHeadline(moment: Moment): Headline {
-  const { recording, event, voters } = moment;
+  const { recording, event } = moment;
+  const { voters } = moment.membership;
   if (recording.transitions.all.length === 0) return messagesOnlyHeadline(recording, event);
-  const ending = leadershipEndOf(recording, { event: event + 1, at: moment.at });
+  const ending = leadershipEndOf(recording, latestVictory(recording, event), event);
   const isReported = Object.values(moment.view.replicas).some(({ term }) => term !== undefined);
   if (!isReported)
     return { title: say`No member acts as the leader.`, ...(ending && { detail: say`${ending.text}.` }) };

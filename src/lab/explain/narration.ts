@@ -138,7 +138,12 @@ function stateLines(recording: Recording, event: StateEvent, number: number): re
     } else if (first !== undefined) {
       const text = (names: readonly TraceNodeId[]): Phrase =>
         say`${listText(names)} ${names.length === 1 ? "receives" : "receive"} ${entryNames(change.entries)}`;
-      lines.push({ text, key: `receive:${first.index}:${first.term}:${first.text}`, name: replica, isMinor: true });
+      lines.push({
+        text,
+        key: `receive:${first.index}:${first.term}:${first.text}:${change.entries.length}`,
+        name: replica,
+        isMinor: true,
+      });
     }
   }
   const commits = recording.entries.committedBy(number);

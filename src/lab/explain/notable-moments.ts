@@ -2,8 +2,8 @@
 import type { TraceNodeId } from "../trace/index.ts";
 import type { NarrationLine } from "./narration.ts";
 import type { Recording } from "./recording/recording.ts";
+import { elapsedText } from "./text/elapsed.ts";
 import { code, say, strong } from "./text/phrase.ts";
-import { durationText } from "./text/words.ts";
 
 /** At most this many moments of each kind are listed. */
 const PER_KIND_MAX = 4;
@@ -61,13 +61,13 @@ function leaderlessLine(periods: readonly Period[], period: Period): NarrationLi
   const [next] = periods[periods.indexOf(period) + 1]?.leaders ?? [];
   const then =
     next === undefined ? say`, until the end` : say`, then ${next.replica} leads${termSuffix(next, " term ")}`;
-  return { event, at: from, text: say`${strong("No leader")} for ${durationText(to - from)}${then}` };
+  return { event, at: from, text: say`${strong("No leader")} for ${elapsedText({ from, to })}${then}` };
 }
 
 function multiLeaderLine({ event, from, to, leaders }: Period): NarrationLine {
   const names = leaders.map((leader) => `${leader.replica}${termSuffix(leader, " in term ")}`).join(", ");
   const title = leaders.length === 2 ? "Two leaders" : `${leaders.length} leaders`;
-  return { event, at: from, text: say`${strong(title)} for ${durationText(to - from)}: ${names}` };
+  return { event, at: from, text: say`${strong(title)} for ${elapsedText({ from, to })}: ${names}` };
 }
 
 function termSuffix({ term }: Leader, prefix: string): string {
@@ -80,7 +80,7 @@ function slowestAnswer({ operations }: Recording): readonly NarrationLine[] {
   for (const { event, invoked, returned } of operations.all) {
     if (returned?.outcome !== "ok" || returned.at - invoked.at <= slowestMs) continue;
     slowestMs = returned.at - invoked.at;
-    const text = say`${strong("Slowest response")}: ${durationText(slowestMs)} for ${invoked.name} ${code(invoked.key)}`;
+    const text = say`${strong("Slowest response")}: ${elapsedText({ from: invoked.at, to: returned.at })} for ${invoked.name} ${code(invoked.key)}`;
     slowest = { event, at: invoked.at, text };
   }
   return slowest === undefined ? [] : [slowest];

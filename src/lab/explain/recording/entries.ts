@@ -1,5 +1,6 @@
 // The history of each log entry: its first appearance, its commit, and the disks that hold it.
-import type { RunState, RunView, StateEvent, TraceEntry, TraceNodeId } from "../../trace/index.ts";
+import type { RunState, StateEvent, TraceEntry, TraceNodeId } from "../../trace/index.ts";
+import type { Disks } from "./disks.ts";
 
 /** The first appearance of an entry, in the log of the leader that created it. */
 export interface EntryOrigin {
@@ -21,6 +22,7 @@ export interface EntryCommit {
 
 /** Entries are identified by index and term, which Raft never reuses (§5.3). */
 export class EntryHistory {
+  readonly #disks: Disks;
   readonly #origins = new Map<string, EntryOrigin>();
   readonly #byOperation = new Map<number, EntryOrigin>();
   readonly #commits = new Map<number, EntryCommit>();
@@ -28,6 +30,10 @@ export class EntryHistory {
   readonly #repeated: EntryOrigin[] = [];
   #last: EntryCommit | undefined;
   #commitIndex = 0;
+
+  constructor(disks: Disks) {
+    this.#disks = disks;
+  }
 
   /** Second entries for the same operation, caused by a client's retry. */
   get repeated(): readonly EntryOrigin[] {
@@ -46,6 +52,12 @@ export class EntryHistory {
   /** The first entry of a client's operation. */
   ofOperation(operation: number): EntryOrigin | undefined {
     return this.#byOperation.get(operation);
+  }
+
+  /** All entries of a client's operation, in the order of their creation. */
+  allOfOperation(operation: number): readonly EntryOrigin[] {
+    const first = this.ofOperation(operation);
+    return first === undefined ? [] : [first, ...this.#repeated.filter(({ entry }) => entry.operation === operation)];
   }
 
   /** The commit at an index; undefined until a replica reports it. */
@@ -90,7 +102,8 @@ export class EntryHistory {
       this.#commitIndex = index;
       const holders = state.replicas.filter((id) => {
         const other = state.replica(id);
-        return other?.log?.entryAt(index)?.term === term && (other.durableIndex ?? index) >= index;
+        const isInLog = other?.log?.entryAt(index)?.term === term && (other.durableIndex ?? index) >= index;
+        return this.#disks.holds(id, { index, term }, number) ?? isInLog;
       });
       const commit = { index, term, event: number, at, replica, holders };
       this.#commits.set(index, commit);
@@ -99,17 +112,4 @@ export class EntryHistory {
     }
     if (commits.length > 0) this.#committedBy.set(number, commits);
   }
-}
-
-/** The replicas that hold the entry: on disk, or in their log if the trace has no disk events. */
-export function holdersOf(
-  { replicas }: RunView,
-  { index, term }: { readonly index: number; readonly term: number },
-): readonly TraceNodeId[] {
-  return Object.entries(replicas)
-    .filter(([, { log, durable }]) => {
-      const entry = log?.entries[index - log.snapshotIndex - 1];
-      return entry?.term === term && (durable?.lastIndex ?? index) >= index;
-    })
-    .map(([id]) => id);
 }

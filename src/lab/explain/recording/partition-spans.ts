@@ -26,6 +26,20 @@ export class PartitionSpans {
     return this.#spans.findLast(({ from, to }) => from <= ms && ms < to);
   }
 
+  /**
+   * Returns the partition with which a condition began, if the condition has held without interruption up to the
+   * partition `last`. For example, a replica stays cut off while other links change.
+   */
+  firstOfSeries(last: PartitionSpan, holds: (span: PartitionSpan) => boolean): PartitionSpan {
+    let first = last;
+    for (const span of this.#spans.slice(0, this.#spans.indexOf(last)).toReversed()) {
+      if (span.to < first.from) break;
+      if (holds(span)) first = span;
+      else if (span.from < span.to) break;
+    }
+    return first;
+  }
+
   cut({ at, groups, oneWay = [] }: PartitionEvent, event: number, membership?: TraceMembership): void {
     this.heal(at);
     const { voters = groups.flat(), outgoing = [] } = membership ?? {};

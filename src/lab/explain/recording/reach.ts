@@ -1,5 +1,6 @@
 // Reachability and quorums during a partition.
-import type { PartitionView, RunView, TraceNodeId } from "../../trace/index.ts";
+import { ownValue } from "../../../base/index.ts";
+import type { PartitionView, RunView, TraceMembership, TraceNodeId } from "../../trace/index.ts";
 
 /** Whether messages of `from` don't reach `to`. */
 export function isCut(partition: PartitionView | undefined, from: TraceNodeId, to: TraceNodeId): boolean {
@@ -18,28 +19,30 @@ export function reachableFrom(
   return others.filter((other) => !isCut(partition, replica, other) && !isCut(partition, other, replica));
 }
 
-/** Whether a replica can exchange messages with a majority of `voters`. */
-export function reachesMajority(
-  partition: PartitionView,
+/** Whether a replica can exchange messages with a quorum. */
+export function reachesQuorum(
+  partition: PartitionView | undefined,
   replica: TraceNodeId,
-  voters: readonly TraceNodeId[],
+  membership: TraceMembership,
 ): boolean {
-  return reachableFrom(partition, replica, voters).length >= majoritySize(voters.length);
+  return formsQuorum(membership, reachableFrom(partition, replica, votersOf(membership)));
 }
 
-/** The voters, as `replica` knows them; all replicas if the trace reports no membership. */
-export function votersOf({ replicas }: RunView, replica?: TraceNodeId): readonly TraceNodeId[] {
-  const views = replica === undefined ? Object.values(replicas) : [replicas[replica]];
-  const voters = views.find((view) => view?.membership !== undefined)?.membership?.voters;
-  return voters ?? Object.keys(replicas);
+/** The membership as `replica` knows it. If the trace reports none, all replicas are voters. */
+export function membershipOf({ replicas }: RunView, replica: TraceNodeId): TraceMembership {
+  return ownValue(replicas, replica)?.membership ?? { voters: Object.keys(replicas) };
+}
+
+/** The voters, including the outgoing voters during joint consensus. */
+export function votersOf({ voters, outgoing = [] }: TraceMembership): readonly TraceNodeId[] {
+  return [...new Set([...voters, ...outgoing])];
 }
 
 /** Whether `ids` form a quorum: a majority of the voters, and during joint consensus also of the outgoing voters. */
-export function formsQuorum(view: RunView, ids: readonly TraceNodeId[], replica?: TraceNodeId): boolean {
-  const outgoing = replica === undefined ? undefined : view.replicas[replica]?.membership?.outgoing;
-  return [votersOf(view, replica), ...(outgoing === undefined || outgoing.length === 0 ? [] : [outgoing])].every(
-    (voters) => voters.filter((id) => ids.includes(id)).length >= majoritySize(voters.length),
-  );
+export function formsQuorum({ voters, outgoing = [] }: TraceMembership, ids: readonly TraceNodeId[]): boolean {
+  const hasMajority = (half: readonly TraceNodeId[]) =>
+    half.filter((id) => ids.includes(id)).length >= majoritySize(half.length);
+  return hasMajority(voters) && (outgoing.length === 0 || hasMajority(outgoing));
 }
 
 /** The size of a majority of `count` members. */

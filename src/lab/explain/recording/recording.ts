@@ -17,6 +17,7 @@ import {
   type ViolationEvent,
 } from "../../trace/index.ts";
 import { learnDialect } from "./dialect.ts";
+import { Disks, type EntryId } from "./disks.ts";
 import { EntryHistory } from "./entries.ts";
 import { inferLanes, type LifecycleEvent } from "./inferred-lanes.ts";
 import { Lane } from "./lanes.ts";
@@ -48,7 +49,8 @@ export class Recording {
   readonly messages = new Messages();
   readonly partitions = new PartitionSpans();
   readonly memberships = new Memberships();
-  readonly entries = new EntryHistory();
+  readonly #disks = new Disks();
+  readonly entries = new EntryHistory(this.#disks);
   readonly transitions = new RoleTransitions();
   /** The violations that the trace reports, in order of time. */
   readonly violations: { readonly event: number; readonly violation: ViolationEvent }[] = [];
@@ -287,6 +289,17 @@ export class Recording {
     return from.state.view();
   }
 
+  /** The replicas that hold an entry after an event: on disk, or in their log if the trace has no disk events. */
+  holdersOf({ index, term }: EntryId, event: number): readonly TraceNodeId[] {
+    return Object.entries(this.stateAfter(event).replicas)
+      .filter(([id, { log, durable }]) => {
+        const isInLog =
+          log?.entries[index - log.snapshotIndex - 1]?.term === term && (durable?.lastIndex ?? index) >= index;
+        return this.#disks.holds(id, { index, term }, event) ?? isInLog;
+      })
+      .map(([id]) => id);
+  }
+
   #observeRole(replica: TraceNodeId, event: number): void {
     const role = this.#state.roleOf(replica);
     const term = this.#state.termOf(replica);
@@ -325,13 +338,17 @@ export class Recording {
         return this.partitions.heal(event.at);
       case "state":
         this.memberships.observe(this.#state, event);
+        this.#disks.append(event);
         this.entries.observe(this.#state, { event, number });
         return this.#observeRole(event.replica, number);
+      case "persist":
+        return this.#disks.persist(event, number);
       case "kill":
       case "crash":
       case "restart":
       case "pause":
       case "resume":
+        if (event.type === "restart") this.#disks.restart(event.replica);
         this.lifecycleEvents.push({ event: number, at: event.at, replica: event.replica, type: event.type });
         return this.#observeRole(event.replica, number);
       default:

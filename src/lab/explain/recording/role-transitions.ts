@@ -17,6 +17,8 @@ export interface RoleTransition {
   readonly replica: TraceNodeId;
   readonly before: RoleState;
   readonly after: RoleState;
+  /** Whether a leadership begins here. A leader that resumes after a pause only continues its leadership. */
+  readonly isVictory: boolean;
 }
 
 export function roleStateOf(replica: VisibleReplica | undefined): RoleState {
@@ -27,8 +29,8 @@ export function changesRole({ before, after }: RoleTransition): boolean {
   return before.role !== after.role;
 }
 
-export function becomesLeader({ before, after }: RoleTransition): boolean {
-  return after.role === "leader" && before.role !== "leader";
+export function becomesLeader({ isVictory }: RoleTransition): boolean {
+  return isVictory;
 }
 
 export class RoleTransitions {
@@ -75,9 +77,12 @@ export class RoleTransitions {
   }
 
   /** Records a transition, unless nothing changed. */
-  observe(transition: RoleTransition): void {
-    const { before, after, replica } = transition;
+  observe(change: Omit<RoleTransition, "isVictory">): void {
+    const { event, before, after, replica } = change;
     if (before.role === after.role && before.term === after.term && before.leader === after.leader) return;
+    const running = this.last(replica, event, (each) => each.after.role !== "paused")?.after;
+    const isVictory = after.role === "leader" && (running?.role !== "leader" || running.term !== after.term);
+    const transition = { ...change, isVictory };
     this.#all.push(transition);
     const known = this.#byReplica.get(replica);
     if (known === undefined) this.#byReplica.set(replica, [transition]);

@@ -1,10 +1,10 @@
 // The story of an entry that was committed without a majority, or lost after its commit.
 import type { TraceEntry, TraceNodeId } from "../../trace/index.ts";
-import { holdersOf } from "../recording/entries.ts";
-import { votersOf } from "../recording/reach.ts";
+import { membershipOf, votersOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { becomesLeader } from "../recording/role-transitions.ts";
 import { type Phrase, say, strong } from "../text/phrase.ts";
+import { tallyText } from "../text/tally.ts";
 import { entryName, listText } from "../text/words.ts";
 import { electionOf } from "../why/election.ts";
 import { type BrokenRule, brokenStep, type DraftStep, inOrder, type StoryDraft } from "./story-draft.ts";
@@ -67,14 +67,9 @@ function violationText(
     return say`${committed} by counting its copies, though it led term ${term} and the entry is from term ${entry.term}`;
   }
   if (rule?.story !== "minority-commit") return say`${strong(violation.detail)}`;
-  const view = recording.stateAfter(event);
-  const { outgoing = [] } = view.replicas[replica]?.membership ?? {};
-  const voting = [...votersOf(view, replica), ...outgoing];
-  const holders = holdersOf(view, entry).filter((id) => voting.includes(id));
+  const membership = membershipOf(recording.stateAfter(event), replica);
+  const holders = recording.holdersOf(entry, event).filter((id) => votersOf(membership).includes(id));
   if (holders.length === 0) return say`${committed} before it was on any disk`;
-  const [newCount, oldCount] = [votersOf(view, replica), outgoing].map(
-    (voters) => `${voters.filter((id) => holders.includes(id)).length} of ${voters.length}`,
-  );
-  const share = outgoing.length === 0 ? `${newCount} members` : `${newCount} new members and ${oldCount} old ones`;
+  const share = tallyText(membership, holders, "members");
   return say`${committed} when it was on ${holders.length === 1 ? "the disk" : "the disks"} of ${listText(holders)} only: ${share}`;
 }

@@ -2,12 +2,13 @@
 import type { TraceEntry, TraceNodeId } from "../../trace/index.ts";
 import type { EntryCommit } from "../recording/entries.ts";
 import type { TracedOperation } from "../recording/operations.ts";
-import { majoritySize, reachesMajority } from "../recording/reach.ts";
+import { majoritySize, reachesQuorum } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { becomesLeader, type RoleTransition } from "../recording/role-transitions.ts";
+import { elapsedText } from "../text/elapsed.ts";
 import { partitionWords } from "../text/partition-words.ts";
 import { code, type Phrase, say, strong } from "../text/phrase.ts";
-import { durationText, entryName, listText, seconds } from "../text/words.ts";
+import { entryName, listText, seconds } from "../text/words.ts";
 import { electionOf, messageEndedBy } from "../why/election.ts";
 import { type BrokenRule, brokenStep, type DraftStep, inOrder, type StoryDraft } from "./story-draft.ts";
 
@@ -62,12 +63,12 @@ function titleOf(
   { replica, key, missed: { commit, entry }, successor }: StaleRead,
   { violation: { at } }: BrokenRule,
 ): Phrase {
-  const delay = durationText(at - commit.at);
+  const delay = elapsedText({ from: commit.at, to: at });
   if (entry.key === key) {
     return say`${replica} returned an old value of ${code(key)}, ${delay} after ${entryName(entry)} had committed`;
   }
   if (successor !== undefined) {
-    return say`${replica} answered a read ${durationText(at - successor.at)} after ${successor.replica} had replaced it as the leader`;
+    return say`${replica} answered a read ${elapsedText({ from: successor.at, to: at })} after ${successor.replica} had replaced it as the leader`;
   }
   return say`${replica} answered a read from an old state, ${delay} after ${entryName(entry)} had committed`;
 }
@@ -136,7 +137,7 @@ function successionSteps(recording: Recording, successor: RoleTransition, old: T
     (each) =>
       each.from <= successor.at + 1000 &&
       each.to > successor.at &&
-      !reachesMajority(each, old, recording.votersAt(each.from)),
+      !reachesQuorum(each, old, { voters: recording.votersAt(each.from) }),
   );
   const steps: DraftStep[] = [
     {

@@ -2,8 +2,9 @@
 import type { TraceNodeId } from "../../trace/index.ts";
 import { headline } from "../headline.ts";
 import type { Recording } from "../recording/recording.ts";
+import { elapsedText } from "../text/elapsed.ts";
 import { say, strong } from "../text/phrase.ts";
-import { durationText, entryName, listText } from "../text/words.ts";
+import { entryName, listText } from "../text/words.ts";
 import { messageEndedBy } from "../why/election.ts";
 import { type BrokenRule, brokenStep, type DraftStep, inOrder, type StoryDraft } from "./story-draft.ts";
 
@@ -33,7 +34,7 @@ export function stallStory(recording: Recording, broken: BrokenRule): StoryDraft
     });
   }
   steps.push(...campaignSteps(recording, { since, until: event }));
-  const text = say`${strong(`nothing had committed for ${durationText(violation.at - (lastCommit?.at ?? 0))}`)}, though a majority was connected`;
+  const text = say`${strong(`nothing had committed for ${elapsedText({ from: lastCommit?.at ?? 0, to: violation.at })}`)}, though a majority was connected`;
   return {
     title: say`Nothing commits any more, though a majority is connected`,
     detail: detail === undefined ? title : say`${title} ${detail}`,

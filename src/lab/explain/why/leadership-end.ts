@@ -1,66 +1,130 @@
 // The end of a leadership, which is the cause of the next election.
-import type { TraceNodeId } from "../../trace/index.ts";
-import { reachesMajority } from "../recording/reach.ts";
+import type { TraceMembership, TraceNodeId } from "../../trace/index.ts";
+import { formsQuorum, membershipOf, reachesQuorum } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { becomesLeader, type RoleTransition } from "../recording/role-transitions.ts";
-import { type Phrase, say } from "../text/phrase.ts";
+import { say } from "../text/phrase.ts";
 import { seconds } from "../text/words.ts";
+import { electionOf, electionTermOf, messageEndedBy } from "./election.ts";
+import type { ExplanationStep } from "./question.ts";
 
-export interface LeadershipEnd {
+/** A pause or a partition that kept a leader from leading. */
+interface Fault {
   readonly event: number;
   readonly at: number;
-  /** "n5, the leader of term 5, was cut off at 7.589 s". */
-  readonly text: Phrase;
-  readonly leader: TraceNodeId;
+  /** Its end; Infinity if it has not ended. */
+  readonly to: number;
+  readonly verb: "was paused" | "was cut off";
 }
 
 /**
- * The end of the last leadership before an event: a crash, a pause, a partition, or a step-down. Undefined if the trace
- * shows none of them. Leaderships of `except` are ignored.
+ * The victory with the highest term up to an event, among the terms below `term`. That is not always the last victory,
+ * because the votes for an older term can arrive late.
+ */
+export function latestVictory(
+  { transitions }: Recording,
+  event: number,
+  term = Number.POSITIVE_INFINITY,
+): RoleTransition | undefined {
+  const termOf = ({ after }: RoleTransition) => after.term ?? 0;
+  return transitions.all
+    .filter((each) => each.event <= event && becomesLeader(each) && termOf(each) < term)
+    .toSorted((one, other) => termOf(one) - termOf(other))
+    .at(-1);
+}
+
+/** For a new leader or a candidate: the victory of the previous leader, which may be the same replica. */
+export function previousVictory(
+  recording: Recording,
+  { replica, event, after }: Pick<RoleTransition, "replica" | "event" | "after">,
+): RoleTransition | undefined {
+  const term = electionTermOf(after);
+  if (term !== undefined) return latestVictory(recording, event, term);
+  return latestVictory(recording, (electionOf(recording, replica, event).voteRequest?.event ?? event) - 1);
+}
+
+/**
+ * What had happened to a leadership up to an event, as in "n5, the leader of term 5, was cut off at 7.589 s and stepped
+ * down at 8.000 s". Undefined if the trace shows no pause, partition, crash or step-down.
  */
 export function leadershipEndOf(
   recording: Recording,
-  { event: until, at: untilAt, except }: { readonly event: number; readonly at: number; readonly except?: TraceNodeId },
-): LeadershipEnd | undefined {
-  const { transitions, partitions } = recording;
-  const victory = transitions.all.findLast(
-    (each) => each.event < until && becomesLeader(each) && each.replica !== except,
-  );
+  victory: RoleTransition | undefined,
+  until: number,
+): ExplanationStep | undefined {
   if (victory === undefined) return undefined;
   const { replica: leader } = victory;
   const { term } = victory.after;
-  const name = `${leader}, ${term === undefined ? "which acted as the leader" : `the leader of term ${term}`},`;
-  const end = transitions
+  const end = recording.transitions
     .of(leader)
-    .find(({ event, after }) => event > victory.event && event < until && after.role !== "leader");
-  if (end !== undefined && (end.after.role === "dead" || end.after.role === "paused")) {
-    const verb = end.after.role === "dead" ? "crashed" : "was paused";
-    const text = say`${name} ${verb} at ${seconds(end.at)}`;
-    return { event: end.event, at: end.at, leader, text };
-  }
-  const cut = partitions.all.findLast(
-    (each) =>
-      each.from <= (end?.at ?? untilAt) &&
-      each.to > victory.at &&
-      !reachesMajority(each, leader, recording.votersAt(each.from)),
-  );
-  const stepDownText = end === undefined || term === undefined ? "" : ` and stepped down at ${seconds(end.at)}`;
-  if (cut !== undefined) {
-    const text = say`${name} was cut off at ${seconds(cut.from)}${stepDownText}`;
-    return { event: cut.event, at: cut.from, leader, text };
-  }
-  if (end === undefined) return undefined;
-  const text =
-    term === undefined
-      ? say`${leader} acted as the leader until ${seconds(end.at)}`
-      : say`${name} stepped down at ${seconds(end.at)}`;
-  return { event: end.event, at: end.at, leader, text };
+    .find(
+      ({ event, after }) =>
+        event > victory.event && event <= until && after.role !== "leader" && after.role !== "paused",
+    );
+  const fault = lastingFault(recording, victory, end === undefined ? until : end.event - 1);
+  const first = fault ?? end;
+  if (first === undefined) return undefined;
+  const { event, at } = first;
+  const clauses = fault === undefined ? [] : [`${fault.verb} at ${seconds(fault.at)}`];
+  if (end?.after.role === "dead") clauses.push(`crashed at ${seconds(end.at)}`);
+  // Without a term, the role was inferred from messages, which don't show a step-down.
+  else if (end !== undefined && term !== undefined) clauses.push(`stepped down at ${seconds(end.at)}`);
+  if (clauses.length === 0) return { event, at, text: say`${leader} acted as the leader until ${seconds(at)}` };
+  const title = term === undefined ? "which acted as the leader" : `the leader of term ${term}`;
+  return { event, at, text: say`${leader}, ${title}, ${clauses.join(" and ")}` };
 }
 
-/** For a new leader or a candidate: the end of the previous leadership. */
-export function leadershipEndBefore(
+/** The first pause or partition from which a leader had not recovered at an event. */
+function lastingFault(recording: Recording, victory: RoleTransition, until: number): Fault | undefined {
+  const membership = membershipOf(recording.stateAfter(until), victory.replica);
+  const faults = [...pausesOf(recording, victory, until), ...cutsOf(recording, victory, { until, membership })];
+  return faults
+    .toSorted((one, other) => one.event - other.event)
+    .find((fault) => !hasRecovered(recording, victory.replica, { since: fault.to, until, membership }));
+}
+
+function pausesOf({ transitions }: Recording, victory: RoleTransition, until: number): readonly Fault[] {
+  const later = transitions.of(victory.replica).filter(({ event }) => event > victory.event && event <= until);
+  return later
+    .filter(({ before, after }) => before.role !== "paused" && after.role === "paused")
+    .map(({ event, at }) => {
+      const resumed = later.find((each) => each.event > event && each.after.role !== "paused");
+      return { event, at, to: resumed?.at ?? Number.POSITIVE_INFINITY, verb: "was paused" };
+    });
+}
+
+interface Extent {
+  /** The last event to consider. */
+  readonly until: number;
+  /** The leader's membership at that event. */
+  readonly membership: TraceMembership;
+}
+
+function cutsOf({ partitions }: Recording, victory: RoleTransition, { until, membership }: Extent): readonly Fault[] {
+  const isCutOff = (span: (typeof partitions.all)[number]) => !reachesQuorum(span, victory.replica, membership);
+  return partitions.all
+    .filter((span) => span.event <= until && span.to > Math.max(span.from, victory.at) && isCutOff(span))
+    .map((span) => {
+      const { event, from } = partitions.firstOfSeries(span, isCutOff);
+      return { event, at: from, to: span.to, verb: "was cut off" };
+    });
+}
+
+/** Whether a quorum has accepted the leader's entries or heartbeats since a time. */
+function hasRecovered(
   recording: Recording,
-  { event, at, replica }: RoleTransition,
-): LeadershipEnd | undefined {
-  return leadershipEndOf(recording, { event, at, except: replica });
+  leader: TraceNodeId,
+  { since, until, membership }: Extent & { readonly since: number },
+): boolean {
+  const followers = new Set([leader]);
+  for (let number = until; number >= 1 && recording.event(number).at >= since; number--) {
+    const each = recording.event(number);
+    const sent = each.type === "deliver" && each.to === leader ? messageEndedBy(recording, number)?.sent : undefined;
+    if (sent !== undefined && sent.at >= since) {
+      const { kind, isAnswer, isYes } = recording.meaningOf(sent);
+      if (kind === "append" && isAnswer && isYes !== false) followers.add(sent.from);
+    }
+    if (formsQuorum(membership, [...followers])) return true;
+  }
+  return false;
 }

@@ -1,9 +1,10 @@
 // The explanation of a log entry: committed, not committed yet, or replaced.
 import type { RunView, TraceEntry, TraceNodeId } from "../../trace/index.ts";
-import { type EntryCommit, holdersOf } from "../recording/entries.ts";
-import { formsQuorum, majoritySize, reachableFrom, votersOf } from "../recording/reach.ts";
+import type { EntryCommit } from "../recording/entries.ts";
+import { formsQuorum, majoritySize, membershipOf, reachableFrom, votersOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { type Phrase, say } from "../text/phrase.ts";
+import { tallyText } from "../text/tally.ts";
 import { entryName, listText } from "../text/words.ts";
 import type { Explanation, ExplanationStep } from "./question.ts";
 
@@ -20,7 +21,7 @@ export function whyEntry(
   const outcomeStep =
     commit === undefined
       ? waitingStep(recording, { view, entry, event, replica })
-      : commitStep(recording, { commit, entry, voters: votersOf(view, replica).length });
+      : commitStep(recording, { commit, entry });
   return { question: questionOf(entry, commit), steps: [outcomeStep, ...originSteps(recording, entry)] };
 }
 
@@ -32,12 +33,16 @@ function questionOf(entry: TraceEntry, commit: EntryCommit | undefined): Phrase 
 
 function commitStep(
   recording: Recording,
-  { commit, entry, voters }: { readonly commit: EntryCommit; readonly entry: TraceEntry; readonly voters: number },
+  { commit, entry }: { readonly commit: EntryCommit; readonly entry: TraceEntry },
 ): ExplanationStep {
   const { event, at, holders, term, index } = commit;
   const base = { event, at, rule: "Raft §5.3" };
-  if (term === entry.term)
-    return { ...base, text: say`${listText(holders)} had it on disk: ${holders.length} of ${voters}` };
+  if (term === entry.term) {
+    // The commit itself can change the membership, by ending joint consensus.
+    const membership = membershipOf(recording.stateAfter(event - 1), commit.replica);
+    const voters = holders.filter((id) => votersOf(membership).includes(id));
+    return { ...base, text: say`${listText(voters)} had it on disk: ${tallyText(membership, voters)}` };
+  }
   const other = recording.entries.origin(commit)?.entry;
   return {
     ...base,
@@ -55,14 +60,21 @@ function waitingStep(
   }: { readonly view: RunView; readonly entry: TraceEntry; readonly event: number; readonly replica: TraceNodeId },
 ): ExplanationStep {
   const { at } = recording.event(event);
-  const voters = votersOf(view, replica);
-  const holders = holdersOf(view, entry).filter((id) => voters.includes(id));
-  const copies = `it is on ${holders.length} of ${voters.length} disks`;
-  const leader = Object.entries(view.replicas).find(([, { role, status }]) => role === "leader" && status === "up");
-  const term = leader?.[1].term ?? entry.term;
-  if (!formsQuorum(view, holders, replica)) {
-    return { event, at, text: say`${copies}, and ${majoritySize(voters.length)} are needed`, rule: "Raft §5.3" };
+  const membership = membershipOf(view, replica);
+  const holders = recording.holdersOf(entry, event);
+  const copies = `it is on ${tallyText(membership, holders, "disks")}`;
+  if (!formsQuorum(membership, holders)) {
+    const majority = majoritySize(membership.voters.length);
+    const isJoint = (membership.outgoing ?? []).length > 0;
+    const needed = isJoint ? "a majority of each is" : `${majority} ${majority === 1 ? "is" : "are"}`;
+    return { event, at, text: say`${copies}, and ${needed} needed`, rule: "Raft §5.3" };
   }
+  const [leader] = Object.values(view.replicas)
+    .filter(({ role, status }) => role === "leader" && status === "up")
+    .toSorted((one, other) => (other.term ?? 0) - (one.term ?? 0));
+  const { log, term = entry.term } = leader ?? {};
+  if (log?.entries[entry.index - log.snapshotIndex - 1]?.term !== entry.term)
+    return { event, at, text: say`${copies}, but no current leader has it`, rule: "Raft §5.4.2" };
   if (term > entry.term) {
     return {
       event,
@@ -80,7 +92,7 @@ function originSteps(recording: Recording, entry: TraceEntry): readonly Explanat
   if (origin === undefined) return [];
   const { event, replica } = origin;
   const view = recording.stateAfter(event);
-  const voters = votersOf(view, replica);
+  const voters = votersOf(membershipOf(view, replica));
   const side = reachableFrom(view.partition, replica, voters);
   const reach = side.length < voters.length ? `, while it reached ${side.length} of ${voters.length} members` : "";
   const text = say`${replica}, the leader of term ${entry.term}, appended it${reach}`;

@@ -6,7 +6,7 @@ import { eventText } from "../text/event-text.ts";
 import { say } from "../text/phrase.ts";
 import { causalChain } from "./causes.ts";
 import { messageEndedBy } from "./election.ts";
-import { leadershipEndOf } from "./leadership-end.ts";
+import { latestVictory, leadershipEndOf } from "./leadership-end.ts";
 import type { Explanation, ExplanationStep } from "./question.ts";
 import { whyOperation } from "./why-operation.ts";
 import { whyRole } from "./why-role.ts";
@@ -80,6 +80,8 @@ function causeSteps(recording: Recording, number: number): readonly ExplanationS
   const first = causes.at(-1);
   const root = first === undefined ? undefined : recording.event(first);
   if (first === undefined || root?.type !== "timer") return steps;
-  const ending = leadershipEndOf(recording, { event: first, at: root.at, except: root.replica });
-  return ending === undefined ? steps : [...steps, { event: ending.event, at: ending.at, text: ending.text }];
+  // The timer of a follower waits for the leader of the follower's own term, and that of a leader for its followers.
+  const { term = Number.POSITIVE_INFINITY } = recording.transitions.roleStateBefore(root.replica, first);
+  const ending = leadershipEndOf(recording, latestVictory(recording, first, term + 1), first);
+  return ending === undefined ? steps : [...steps, ending];
 }

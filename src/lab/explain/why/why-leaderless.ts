@@ -1,17 +1,21 @@
 // The explanation of a follower without a leader: its last transition, and the state of the latest leader.
 import type { TraceNodeId } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
-import { changesRole, type RoleTransition } from "../recording/role-transitions.ts";
+import type { RoleTransition } from "../recording/role-transitions.ts";
 import { say } from "../text/phrase.ts";
-import { messageEndedBy } from "./election.ts";
-import { leadershipEndOf } from "./leadership-end.ts";
+import { deathNoticeOf, messageEndedBy } from "./election.ts";
+import { latestVictory, leadershipEndOf } from "./leadership-end.ts";
 import type { Explanation, ExplanationStep } from "./question.ts";
 
 export function whyLeaderless(
   recording: Recording,
   { replica, event }: { readonly replica: TraceNodeId; readonly event: number },
 ): Explanation {
-  const last = recording.transitions.last(replica, event, ({ before }) => before.role !== "paused");
+  const last = recording.transitions.last(
+    replica,
+    event,
+    ({ before, after }) => before.role !== "paused" && after.role !== "paused",
+  );
   return {
     question: say`Why does ${replica} have no leader?`,
     steps: [
@@ -22,10 +26,20 @@ export function whyLeaderless(
 }
 
 /** Explains the transition that left the replica without a leader. */
-function transitionStep(recording: Recording, { event, at, replica, before, after }: RoleTransition): ExplanationStep {
+function transitionStep(recording: Recording, transition: RoleTransition): ExplanationStep {
+  const { event, at, replica, before, after } = transition;
   const isNew = before.role === undefined || before.role === "dead";
   if (isNew) return { event, at, text: say`it started, and members start as followers`, rule: "Raft §5.2" };
-  if (after.term === before.term) return { event, at, text: say`it asked for votes, and did not get enough` };
+  const notice = deathNoticeOf(recording, transition);
+  if (notice !== undefined) return { event, at, text: say`it was told that ${notice.dead} had died` };
+  if (after.term === before.term) {
+    const hasAsked = before.role === "candidate" || before.role === "pre-candidate";
+    return {
+      event,
+      at,
+      text: hasAsked ? say`it asked for votes, and did not get enough` : say`it stopped following its leader`,
+    };
+  }
   const message = event > 1 ? messageEndedBy(recording, event - 1) : undefined;
   const term = after.term ?? "?";
   if (message?.sent.to !== replica)
@@ -43,16 +57,17 @@ function leaderStep(
   recording: Recording,
   { replica, event }: { readonly replica: TraceNodeId; readonly event: number },
 ): ExplanationStep {
-  const { transitions, replicas } = recording;
-  const leading = replicas
-    .flatMap((id) => transitions.last(id, event, changesRole) ?? [])
-    .filter(({ after }) => after.role === "leader")
-    .toSorted((one, other) => (other.after.term ?? 0) - (one.after.term ?? 0))[0];
-  if (leading !== undefined) {
-    const text = say`${leading.replica} leads term ${leading.after.term ?? "?"}, and ${replica} has not heard from it since`;
-    return { event: leading.event, at: leading.at, text };
-  }
-  const ending = leadershipEndOf(recording, { event: event + 1, at: recording.event(event).at });
-  if (ending !== undefined) return { event: ending.event, at: ending.at, text: ending.text };
-  return { event: 1, at: 0, text: say`no leader has been elected yet` };
+  const victory = latestVictory(recording, event);
+  if (victory === undefined) return { event: 1, at: 0, text: say`no leader has been elected yet` };
+  const ending = leadershipEndOf(recording, victory, event);
+  if (ending !== undefined) return ending;
+  const hasHeard = recording.events
+    .slice(victory.event, event)
+    .some((each) => each.type === "deliver" && each.from === victory.replica && each.to === replica);
+  const silence = hasHeard ? "" : `, and ${replica} has not heard from it since`;
+  return {
+    event: victory.event,
+    at: victory.at,
+    text: say`${victory.replica} leads term ${victory.after.term ?? "?"}${silence}`,
+  };
 }

@@ -1,11 +1,13 @@
 // The explanation of a client operation's result.
 import type { DeliverEvent, DropEvent, SendEvent } from "../../trace/index.ts";
+import type { EntryOrigin } from "../recording/entries.ts";
 import type { TracedOperation } from "../recording/operations.ts";
-import { majoritySize, reachableFrom } from "../recording/reach.ts";
+import { formsQuorum, membershipOf, reachableFrom, votersOf } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { becomesLeader } from "../recording/role-transitions.ts";
-import { code, type Phrase, say, strong } from "../text/phrase.ts";
-import { durationText, entryName, listText, requestText, valueText } from "../text/words.ts";
+import { elapsedText } from "../text/elapsed.ts";
+import { code, say, strong } from "../text/phrase.ts";
+import { entryName, listText, requestText, valueText } from "../text/words.ts";
 import { messageEndedBy } from "./election.ts";
 import type { Explanation, ExplanationStep } from "./question.ts";
 
@@ -25,7 +27,7 @@ interface Attempt {
   readonly row: number;
   /** The delivery or loss of the request. */
   end?: DeliverEvent | DropEvent;
-  answer?: { readonly event: number; readonly sent: SendEvent; readonly row: number };
+  answer?: { readonly event: number; readonly sent: SendEvent; readonly row: number; readonly arrived: number };
 }
 
 export function whyOperation(recording: Recording, number: number): Explanation | undefined {
@@ -55,16 +57,17 @@ function answerSteps(
   const { invoked, returned, returnedEvent } = operation;
   if (returned === undefined || returnedEvent === undefined) return [];
   const steps: ExplanationStep[] = [];
-  const last = attempts.findLast(({ answer }) => answer !== undefined);
-  const took = durationText(returned.at - invoked.at);
+  // The response that ended the operation arrived last, but may belong to an early attempt.
+  const last = attempts.toSorted((one, other) => (one.answer?.arrived ?? 0) - (other.answer?.arrived ?? 0)).at(-1);
   if (last?.answer === undefined) {
+    const took = elapsedText({ from: invoked.at, to: returned.at });
     steps.push({ event: returnedEvent, at: returned.at, text: say`${invoked.client} got a response after ${took}` });
   } else {
     const { event, sent, row } = last.answer;
     steps.push({
       event,
       at: sent.at,
-      text: say`${strong(`${sent.from} answered`)}, ${took} after the request`,
+      text: say`${strong(`${sent.from} answered`)}, ${elapsedText({ from: invoked.at, to: sent.at })} after the request`,
       messages: [row],
     });
   }
@@ -74,7 +77,7 @@ function answerSteps(
   );
   if (victory !== undefined)
     steps.push({ event: victory.event, at: victory.at, text: say`${victory.replica} became the leader` });
-  const origin = recording.entries.ofOperation(invoked.operation);
+  const origin = decisiveEntryOf(recording, invoked.operation);
   const commit = origin === undefined ? undefined : recording.entries.commitOf(origin.entry.index);
   if (origin !== undefined && commit !== undefined && commit.term === origin.entry.term) {
     const text = say`${entryName(origin.entry)} committed: ${listText(commit.holders)} had it on disk`;
@@ -86,32 +89,51 @@ function answerSteps(
     });
   }
   if (origin === undefined) steps.push(...readSteps(recording, operation, last?.answer?.event ?? returnedEvent));
-  const before = attempts.filter((attempt) => attempt !== last).slice(-ATTEMPTS_MAX);
+  const before = attempts.filter((attempt) => attempt !== last || last.answer === undefined).slice(-ATTEMPTS_MAX);
   return [...steps, ...before.toReversed().map((attempt) => attemptStep(recording, attempt))];
 }
 
-/** For a read: the last write of the key that had committed when it was answered. */
-function readSteps(
-  recording: Recording,
-  { invoked }: TracedOperation,
-  answerEvent: number,
-): readonly ExplanationStep[] {
-  const { entries } = recording;
+/**
+ * The entry that decides the outcome of an operation, whose retries can create several entries: the first one that
+ * committed, or else one that still may.
+ */
+function decisiveEntryOf({ entries }: Recording, operation: number): EntryOrigin | undefined {
+  const origins = entries.allOfOperation(operation);
+  return (
+    origins.find(({ entry }) => entries.commitOf(entry.index)?.term === entry.term) ??
+    origins.find(({ entry }) => entries.commitOf(entry.index) === undefined) ??
+    origins[0]
+  );
+}
+
+/** For a read: the last write of the key that had committed when it was answered, if that explains the result. */
+function readSteps(recording: Recording, read: TracedOperation, answerEvent: number): readonly ExplanationStep[] {
+  const { entries, operations } = recording;
   const last = entries.last?.index ?? 0;
   for (let index = last; index > last - WRITES_MAX; index--) {
     const commit = entries.commitOf(index);
     const entry = commit && entries.origin(commit)?.entry;
-    if (commit === undefined || commit.event > answerEvent || entry?.key !== invoked.key) continue;
-    // A compare-and-swap may have failed. Only the response to its client shows that.
-    const result =
-      entry.operation === undefined ? undefined : recording.operations.of(entry.operation)?.returned?.value;
-    if (result === "refused") continue;
-    if (entry.text?.startsWith("cas") === true && result !== "swapped") return [];
+    if (commit === undefined || commit.event > answerEvent || entry?.key !== read.invoked.key) continue;
+    const write = entry.operation === undefined ? undefined : operations.of(entry.operation);
+    if (write?.returned?.value === "refused") continue;
+    if (write === undefined ? entry.text?.startsWith("cas") : !explainsRead(recording, write, read)) return [];
     return [
       { event: commit.event, at: commit.at, text: say`the last write of that key had committed: ${entryName(entry)}` },
     ];
   }
   return [];
+}
+
+/**
+ * Whether a read returned the value of a write, or had to. It need not reflect a concurrent write, and an entry has no
+ * effect if it is a duplicate or its comparison fails.
+ */
+function explainsRead({ entries }: Recording, write: TracedOperation, read: TracedOperation): boolean {
+  const { name, value, operation } = write.invoked;
+  const isAcknowledged = write.returned?.outcome === "ok" && write.returned.at < read.invoked.at;
+  if (isAcknowledged && entries.allOfOperation(operation).length === 1) return true;
+  if (name === "append") return String(read.returned?.value).endsWith(String(value));
+  return read.returned?.value === ((name === "cas" && Array.isArray(value) ? value[1] : value) ?? null);
 }
 
 function unknownOutcomeSteps(
@@ -122,10 +144,10 @@ function unknownOutcomeSteps(
   const { invoked, returned, returnedEvent } = operation;
   const steps: ExplanationStep[] = [];
   if (returned !== undefined && returnedEvent !== undefined) {
-    const text = say`${invoked.client} gave up after ${durationText(returned.at - invoked.at)}`;
+    const text = say`${invoked.client} gave up after ${elapsedText({ from: invoked.at, to: returned.at })}`;
     steps.push({ event: returnedEvent, at: returned.at, text });
   }
-  const origin = recording.entries.ofOperation(invoked.operation);
+  const origin = decisiveEntryOf(recording, invoked.operation);
   if (origin !== undefined) steps.push(entryOutcomeStep(recording, origin));
   return [
     ...steps,
@@ -136,18 +158,15 @@ function unknownOutcomeSteps(
   ];
 }
 
-function entryOutcomeStep(
-  recording: Recording,
-  origin: NonNullable<ReturnType<Recording["entries"]["ofOperation"]>>,
-): ExplanationStep {
+function entryOutcomeStep(recording: Recording, origin: EntryOrigin): ExplanationStep {
   const { entry, replica, event } = origin;
   const commit = recording.entries.commitOf(entry.index);
   const { at } = recording.event(event);
   if (commit === undefined)
-    return { event, at, text: say`${replica} appended it as entry ${entry.index}, which never committed` };
+    return { event, at, text: say`${replica} appended it as entry ${entry.index}, which has not committed` };
   const isSame = commit.term === entry.term;
-  const text: Phrase = isSame
-    ? say`it did take effect: it committed as entry ${entry.index}`
+  const text = isSame
+    ? say`it did commit, as entry ${entry.index}`
     : say`it had no effect: another entry committed at index ${entry.index}`;
   return { event: commit.event, at: commit.at, text, rule: "Raft §5.3" };
 }
@@ -159,19 +178,28 @@ function attemptStep(recording: Recording, { event, sent, row, end: arrival, ans
     const why = arrival.reason === "dead" ? `, which was down` : `, and the message was lost`;
     return { ...base, text: say`it went to ${to}${why}` };
   }
-  const end = recording.transitions.of(to).find(({ at, after }) => at >= sent.at && after.role === "dead");
-  if (answer === undefined && end !== undefined && end.at - sent.at < CRASH_MS_MAX) {
-    const when = end.at - sent.at < 1 ? "at that very moment" : `${durationText(end.at - sent.at)} later`;
+  if (answer !== undefined) return { ...base, text: say`it went to ${to}, which ${refusalText(recording, answer)}` };
+  const crash = recording.transitions.of(to).find((each) => each.event > event && each.after.role === "dead");
+  if (crash !== undefined && crash.at - sent.at < CRASH_MS_MAX) {
+    const elapsed = elapsedText({ from: sent.at, to: crash.at });
+    const when = elapsed === "0 ms" ? "at that very moment" : `${elapsed} later`;
     return { ...base, text: say`it went to ${to}, which crashed ${when}` };
   }
-  if (answer !== undefined) return { ...base, text: say`it went to ${to}, which was not the leader and rejected it` };
-  const cut = recording.partitions.at(sent.at);
-  const voters = recording.votersAt(sent.at);
-  const reachableCount = reachableFrom(cut, to, voters).length;
-  if (reachableCount < majoritySize(voters.length)) {
-    return { ...base, text: say`it went to ${to}, which reached only ${reachableCount} of ${voters.length} members` };
-  }
-  return { ...base, text: say`it went to ${to}, which did not respond in time` };
+  const view = recording.stateAfter(event);
+  const membership = membershipOf(view, to);
+  const voters = votersOf(membership);
+  const reached = reachableFrom(view.partition, to, voters);
+  if (reached.length < voters.length && !formsQuorum(membership, reached))
+    return { ...base, text: say`it went to ${to}, which reached only ${reached.length} of ${voters.length} members` };
+  return { ...base, text: say`it went to ${to}, and no response arrived in time` };
+}
+
+/** Describes a response that did not complete the operation. A leader can reject a request too. */
+function refusalText({ transitions }: Recording, { event, sent }: NonNullable<Attempt["answer"]>): string {
+  if (sent.summary === "indeterminate") return "could not tell the outcome";
+  const { role } = transitions.roleStateAfter(sent.from, event);
+  const isFollower = role === undefined ? sent.message === "redirect" : role !== "leader" && role !== "paused";
+  return isFollower ? "was not the leader and rejected it" : "rejected it";
 }
 
 function attemptsOf(
@@ -187,11 +215,14 @@ function attemptsOf(
       attempts.push({ event: number, sent: event, row: recording.messages.rowOf(event.id) ?? 0 });
     } else if (event.type === "deliver" && event.to === client) {
       const message = messageEndedBy(recording, number);
+      if (message === undefined || (message.sent.operation ?? operation) !== operation) continue;
+      const received = attempts.filter(
+        ({ sent, end }) => sent.to === event.from && end?.type !== "drop" && sent.at <= message.sent.at,
+      );
       // After a change of leader, another replica may answer.
-      const attempt = attempts.findLast(({ sent }) => sent.to === event.from) ?? attempts.at(-1);
-      if (message === undefined || attempt === undefined || (message.sent.operation ?? operation) !== operation)
-        continue;
-      attempt.answer = { event: message.sentEvent, sent: message.sent, row: message.arrival.row };
+      const attempt = received.findLast(({ answer }) => answer === undefined) ?? received.at(-1) ?? attempts.at(-1);
+      if (attempt === undefined) continue;
+      attempt.answer = { event: message.sentEvent, sent: message.sent, row: message.arrival.row, arrived: number };
     } else if ((event.type === "deliver" || event.type === "drop") && event.from === client) {
       const attempt = attempts.findLast(({ sent }) => sent.id === event.id);
       if (attempt !== undefined) attempt.end = event;
