@@ -82,7 +82,7 @@ export function deathNoticeOf(recording: Recording, transition: RoleTransition |
 }
 
 /** The reason that the trace gives for a transition, such as "election timer". */
-export function reasonOf(recording: Recording, { event }: Pick<RoleTransition, "event">): string | undefined {
+export function reasonOf(recording: Recording, { event }: RoleTransition): string | undefined {
   const state = recording.event(event);
   return state.type === "state" ? state.why : undefined;
 }

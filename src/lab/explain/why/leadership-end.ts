@@ -1,11 +1,12 @@
 // The end of a leadership, which is the cause of the next election.
 import type { TraceMembership, TraceNodeId } from "../../trace/index.ts";
+import type { EntryCommit } from "../recording/entries.ts";
 import { formsQuorum, membershipOf, reachesQuorum } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { becomesLeader, type RoleTransition } from "../recording/role-transitions.ts";
 import { say } from "../text/phrase.ts";
 import { seconds } from "../text/words.ts";
-import { electionOf, electionTermOf, messageEndedBy } from "./election.ts";
+import { electionOf, electionTermOf, messageEndedBy, reasonOf } from "./election.ts";
 import type { ExplanationStep } from "./question.ts";
 
 /** A pause or a partition that kept a leader from leading. */
@@ -71,7 +72,13 @@ export function leadershipEndOf(
   else if (end !== undefined && term !== undefined) clauses.push(`stepped down at ${seconds(end.at)}`);
   if (clauses.length === 0) return { event, at, text: say`${leader} acted as the leader until ${seconds(at)}` };
   const title = term === undefined ? "which acted as the leader" : `the leader of term ${term}`;
-  return { event, at, text: say`${leader}, ${title}, ${clauses.join(" and ")}` };
+  const reason = first === end && isQuorumLoss(recording, end) ? ", because it had lost contact with the majority" : "";
+  return { event, at, text: say`${leader}, ${title}, ${clauses.join(" and ")}${reason}` };
+}
+
+/** Whether a leader stepped down because a majority had not responded for an election timeout. */
+export function isQuorumLoss(recording: Recording, stepDown: RoleTransition): boolean {
+  return reasonOf(recording, stepDown)?.startsWith("check quorum") === true;
 }
 
 /** The first pause or partition from which a leader had not recovered at an event. */
@@ -110,12 +117,15 @@ function cutsOf({ partitions }: Recording, victory: RoleTransition, { until, mem
     });
 }
 
-/** Whether a quorum has accepted the leader's entries or heartbeats since a time. */
+/** Whether, since a time, a quorum has accepted the leader's messages, or the leader has committed a new entry. */
 function hasRecovered(
   recording: Recording,
   leader: TraceNodeId,
   { since, until, membership }: Extent & { readonly since: number },
 ): boolean {
+  const { entries } = recording;
+  const isNewCommit = (commit: EntryCommit) =>
+    commit.replica === leader && recording.event(entries.origin(commit)?.event ?? 1).at > since;
   const followers = new Set([leader]);
   for (let number = until; number >= 1 && recording.event(number).at >= since; number--) {
     const each = recording.event(number);
@@ -124,7 +134,7 @@ function hasRecovered(
       const { kind, isAnswer, isYes } = recording.meaningOf(sent);
       if (kind === "append" && isAnswer && isYes !== false) followers.add(sent.from);
     }
-    if (formsQuorum(membership, [...followers])) return true;
+    if (formsQuorum(membership, [...followers]) || entries.committedBy(number).some(isNewCommit)) return true;
   }
   return false;
 }

@@ -217,7 +217,7 @@ function attemptsOf(
       const message = messageEndedBy(recording, number);
       if (message === undefined || (message.sent.operation ?? operation) !== operation) continue;
       const received = attempts.filter(
-        ({ sent, end }) => sent.to === event.from && end?.type !== "drop" && sent.at <= message.sent.at,
+        (each) => each.sent.to === event.from && each.end?.type !== "drop" && each.event < message.sentEvent,
       );
       // After a change of leader, another replica may answer.
       const attempt = received.findLast(({ answer }) => answer === undefined) ?? received.at(-1) ?? attempts.at(-1);

@@ -10,7 +10,7 @@ import { type Phrase, say, strong } from "../text/phrase.ts";
 import { tallyText } from "../text/tally.ts";
 import { guessSuffix, listText } from "../text/words.ts";
 import { type Arrival, type Election, electionOf, electionTermOf, messageEndedBy, reasonOf } from "./election.ts";
-import { leadershipEndOf, previousVictory } from "./leadership-end.ts";
+import { isQuorumLoss, leadershipEndOf, previousVictory } from "./leadership-end.ts";
 import type { Explanation, ExplanationStep } from "./question.ts";
 import { whyLeaderless } from "./why-leaderless.ts";
 
@@ -247,12 +247,13 @@ function whyFollower(
   };
 }
 
-function steppedDownText(recording: Recording, { event, replica, before, after }: RoleTransition): Phrase {
-  const reason = reasonOf(recording, { event });
-  if (reason?.startsWith("check quorum") === true) return say`it lost contact with the majority, and stepped down`;
+function steppedDownText(recording: Recording, transition: RoleTransition): Phrase {
+  const { event, replica, before, after } = transition;
+  if (isQuorumLoss(recording, transition)) return say`it lost contact with the majority, and stepped down`;
   if ((after.term ?? 0) > (before.term ?? 0)) return say`it heard of term ${after.term ?? "?"}, and stepped down`;
   const { voters } = membershipOf(recording.stateAfter(event), replica);
   if (!voters.includes(replica)) return say`it stepped down, because it is no longer a voter`;
+  const reason = reasonOf(recording, transition);
   return reason === undefined ? say`it stepped down` : say`it stepped down: ${reason}`;
 }
 

@@ -30,13 +30,14 @@ export function leadershipBefore(facts: Facts, election: NodeState): OfLeadershi
 }
 
 export const LEADERSHIP_END: Claim<OfLeadership> = [
-  /^(\w+), the leader of term (\d+), (?:was (cut off|paused) at ([\d.]+) s)?(?: and )?(?:(crashed|stepped down) at ([\d.]+) s)?\.?$/,
-  ({ facts, previous, until }, leader, term, fault, faultAt, ending, endedAt) => {
+  /^(\w+), the leader of term (\d+), (?:was (cut off|paused) at ([\d.]+) s)?(?: and )?(?:(crashed|stepped down) at ([\d.]+) s)?(, because it had lost contact with the majority)?\.?$/,
+  ({ facts, previous, until }, leader, term, fault, faultAt, ending, endedAt, reason) => {
     assert.ok(previous, "there was no leader");
     assert.equal(`${leader} ${term}`, `${previous.id} ${previous.term}`, `the previous leader is ${previous.id}`);
     const end = facts.endOf(previous, until);
     const actual = end === undefined ? " " : `${end.role === "down" ? "crashed" : "stepped down"} ${shown(end.at)}`;
     assert.equal(`${ending} ${endedAt}`, actual, `its end is "${actual}"`);
+    if (reason !== "") assert.equal(end?.input, "tick", "it stepped down for another reason");
     if (fault === "") return;
     const last = Math.min(until, (end?.event ?? Number.POSITIVE_INFINITY) - 1);
     const to =
