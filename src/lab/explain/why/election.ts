@@ -3,7 +3,7 @@ import type { SendEvent, TraceEvent, TraceNodeId } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import type { RoleState, RoleTransition } from "../recording/role-transitions.ts";
 
-/** If a replica does not report when it became a candidate, the scan goes back at most this far. */
+/** The scan goes back this far, or to the start of the election if the replica has reported that. */
 const ELECTION_MS_MAX = 10_000;
 
 interface Moment {
@@ -43,15 +43,24 @@ export function electionOf(recording: Recording, candidate: TraceNodeId, event: 
   const campaign = campaignOf(recording, candidate, event);
   const candidacy = campaign.find(({ after }) => after.role === "candidate");
   const [start] = campaign;
-  const from = start?.event ?? recording.eventAt(recording.event(event).at - ELECTION_MS_MAX);
-  const voteRequest = firstVoteRequest(recording, candidate, { from, to: event });
-  const term = candidacy?.after.term ?? voteRequest?.term;
-  const votes = grantsOf(recording, { candidate, kind: "vote", term, from: voteRequest?.event ?? from, to: event });
+  const reportedTerm = start && electionTermOf(start.after);
+  // A real process reports its state on another channel than its messages, so requests and votes can precede `start`.
+  const from = Math.min(start?.event ?? event, recording.eventAt(recording.event(event).at - ELECTION_MS_MAX));
+  const request = firstVoteRequest(recording, candidate, { from, to: event });
+  const isOfEarlierElection =
+    start !== undefined &&
+    request !== undefined &&
+    request.event < start.event &&
+    (request.term ?? candidacy?.after.term) !== reportedTerm;
+  const voteRequest = isOfEarlierElection ? undefined : request;
+  const term = voteRequest?.term ?? reportedTerm;
+  const votesFrom = voteRequest?.event ?? start?.event ?? from;
+  const votes = grantsOf(recording, { candidate, kind: "vote", term, from: votesFrom, to: event });
 
   const preVotesEnd = candidacy?.event ?? voteRequest?.event ?? event;
   const { since, ...trigger } = triggerOf(recording, candidate, { start, to: preVotesEnd });
   // Implementations disagree on the term that a pre-vote carries. In Keelson, it is the term of the election.
-  const preVoteTerm = recording.isCourseRun ? undefined : (term ?? (start && electionTermOf(start.after)));
+  const preVoteTerm = recording.isCourseRun ? undefined : term;
   const preVotes = grantsOf(recording, {
     candidate,
     kind: "pre-vote",

@@ -34,7 +34,8 @@ export function whyOperation(recording: Recording, number: number): Explanation 
   const operation = recording.operations.of(number);
   if (operation === undefined) return undefined;
   const { invoked, returned } = operation;
-  const attempts = attemptsOf(recording, operation);
+  const attempts =
+    operation.attempts.length > 0 ? courseAttemptsOf(recording, operation) : attemptsOf(recording, operation);
   const what = code(requestText(invoked));
   const first = { event: operation.event, at: invoked.at, text: say`${invoked.client} sent the request` };
   if (returned?.outcome === "ok") {
@@ -185,10 +186,9 @@ function attemptStep(recording: Recording, { event, sent, row, end: arrival, ans
     const when = elapsed === "0 ms" ? "at that very moment" : `${elapsed} later`;
     return { ...base, text: say`it went to ${to}, which crashed ${when}` };
   }
-  const view = recording.stateAfter(event);
-  const membership = membershipOf(view, to);
+  const membership = membershipOf(recording.stateAfter(event), to);
   const voters = votersOf(membership);
-  const reached = reachableFrom(view.partition, to, voters);
+  const reached = reachableFrom(recording.partitions.at(sent.at), to, voters);
   if (reached.length < voters.length && !formsQuorum(membership, reached))
     return { ...base, text: say`it went to ${to}, which reached only ${reached.length} of ${voters.length} members` };
   return { ...base, text: say`it went to ${to}, and no response arrived in time` };
@@ -197,9 +197,29 @@ function attemptStep(recording: Recording, { event, sent, row, end: arrival, ans
 /** Describes a response that did not complete the operation. A leader can reject a request too. */
 function refusalText({ transitions }: Recording, { event, sent }: NonNullable<Attempt["answer"]>): string {
   if (sent.summary === "indeterminate") return "could not tell the outcome";
-  const { role } = transitions.roleStateAfter(sent.from, event);
-  const isFollower = role === undefined ? sent.message === "redirect" : role !== "leader" && role !== "paused";
+  const { role, term } = transitions.roleStateAfter(sent.from, event);
+  // Without a term, the role is at best the test runner's guess.
+  const isFollower = term === undefined ? sent.message === "redirect" : role !== "leader" && role !== "paused";
   return isFollower ? "was not the leader and rejected it" : "rejected it";
+}
+
+/** A course's client has several requests pending at once, so its messages are matched by their IDs. */
+function courseAttemptsOf(recording: Recording, { attempts, ok }: TracedOperation): readonly Attempt[] {
+  const messageAt = (event: number) => {
+    const sent = recording.events[event - 1];
+    const row = sent?.type === "send" ? recording.messages.rowOf(sent.id) : undefined;
+    if (sent?.type !== "send" || row === undefined) return undefined;
+    return { event, sent, row, arrived: recording.messages.ended.values[row] ?? 0 };
+  };
+  return attempts.flatMap(({ event, answers }) => {
+    const request = messageAt(event);
+    if (request === undefined) return [];
+    const end = recording.events[request.arrived - 1];
+    const accepted = answers.find((each) => each === ok) ?? answers[0];
+    const answer = accepted && messageAt(accepted.event);
+    const hasArrived = answer !== undefined && recording.events[answer.arrived - 1]?.type === "deliver";
+    return { ...request, ...(end?.type === "drop" && { end }), ...(hasArrived && { answer }) };
+  });
 }
 
 function attemptsOf(
