@@ -28,13 +28,11 @@ test("the explanations of random playground runs are true", async () => {
   for (const link of chosenSeeds(SEEDS).map(randomLink)) assertTrue(link, await scenarioOfLink(link));
 });
 
-const LINKS = {
-  "a leader is cut off and elected again":
-    "#seed=1&writer=1&at=6610.198&do=put:a3:k5:x@1467.398,crash:a3@1868.598,cut:a1+a2@3277.098,heal:all@4879.698",
-  "the previous leader votes for its successor":
-    "#seed=1&at=4000&do=cut:a3@1000,cut:a1@1000,cut:a2@1000,put:a3:k0:x@1010,heal:all@2500",
-};
+const LINKS = [
+  "#seed=1&writer=1&at=6610.198&do=put:a3:k5:x@1467.398,crash:a3@1868.598,cut:a1+a2@3277.098,heal:all@4879.698",
+  "#seed=1&at=4000&do=cut:a3@1000,cut:a1@1000,cut:a2@1000,put:a3:k0:x@1010,heal:all@2500",
+];
 
-for (const [name, link] of Object.entries(LINKS)) {
-  test(`the explanations are true when ${name}`, async () => assertTrue(link, await scenarioOfLink(link)));
-}
+test("the explanations are true in the playground runs in which users found errors", async () => {
+  for (const link of LINKS) assertTrue(link, await scenarioOfLink(link));
+});

@@ -17,7 +17,15 @@ import { HEADLINE_CLAIMS } from "./headline-claims.ts";
 import { NARRATION_CLAIMS, NOTABLE_CLAIMS } from "./narration-claims.ts";
 import { observe } from "./observed-world.ts";
 import { OPERATION_CLAIMS } from "./operation-claims.ts";
-import { ELECTION_CLAIMS, FOLLOWS, latestLeadership, leadershipBefore, MEMBER_CLAIMS } from "./role-claims.ts";
+import {
+  ELECTION_CLAIMS,
+  FOLLOWS,
+  LEADERSHIP_END,
+  latestLeadership,
+  leadershipBefore,
+  MEMBER_CLAIMS,
+  VICTORY_IS_COMPLETE,
+} from "./role-claims.ts";
 
 /** The sizes of the samples in each run. Every election is checked in addition. */
 const MOMENTS = 30;
@@ -55,6 +63,8 @@ export function checkRun(scenario: Scenario, verdicts: Verdicts): void {
     for (const member of members) checkRole(run, asked, member);
     checkLastEntry(run, asked, prng.pick(members));
   }
+
+  for (const timeout of sample(facts.timeouts, MOMENTS)) checkRequestAfter(run, timeout);
 
   const end = momentAt(recording.endMs);
   for (const operation of sample([...facts.operations.values()], OPERATIONS)) {
@@ -105,6 +115,8 @@ function checkRole(run: Run, asked: Moment, member: string): void {
   if (election && !isPaused) {
     const subject = { asked, member, election, ...leadershipBefore(facts, election) };
     checkLines<typeof subject>(run, steps, [FOLLOWS, ...ELECTION_CLAIMS], subject);
+    const whole = steps.map(({ text }) => plainText(text)).join("; ");
+    if (leads) verdicts.check(whole, [VICTORY_IS_COMPLETE], { ...context, ...subject });
   } else {
     const leadership = hasSteppedDown
       ? latestLeadership(facts, start.event, before.term + 1)
@@ -130,6 +142,17 @@ function questionAbout(
   if (role !== "follower") return /^Why does \w+ ask for votes\?$/;
   if (hasSteppedDown) return /^Why does \w+ no longer lead\?$/;
   return leader === undefined ? /^Why does \w+ have no leader\?$/ : new RegExp(`^Why does \\w+ follow ${leader}\\?$`);
+}
+
+/** The causes of a message that a timeout triggered end with the fate of the previous leader. */
+function checkRequestAfter(run: Run, timeout: Facts["timeouts"][number]): void {
+  const { recording, facts } = run;
+  const asked = facts.sends.find(({ from, event }) => from === timeout.id && event > timeout.event);
+  if (asked?.at !== timeout.at) return;
+  const { steps = [] } = why(recording, { kind: "event", event: asked.event }) ?? {};
+  const endings = steps.filter(({ text }) => plainText(text).includes(", the leader of term"));
+  const { term } = facts.state(timeout.id, timeout.event - 1);
+  checkLines(run, endings, [LEADERSHIP_END], { asked, ...latestLeadership(facts, timeout.event, term + 1) });
 }
 
 function checkLastEntry(run: Run, asked: Moment, member: string): void {

@@ -177,7 +177,7 @@ export const OPERATION_CLAIMS: readonly Claim<OfOperation>[] = [
     (context, to, reach) => {
       const { facts, step } = context;
       const voters = votersOf(facts.state(to, step.event).membership);
-      const reached = voters.filter((id) => facts.areConnected(to, id, step.at, step.event));
+      const reached = voters.filter((id) => facts.areConnected(to, id, step.at));
       assert.equal(reach, `${reached.length} of ${voters.length}`);
       assertUnanswered(context, to);
     },

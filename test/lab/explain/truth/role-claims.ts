@@ -150,6 +150,15 @@ export const ELECTION_CLAIMS: readonly Claim<OfElection & OfLeadership>[] = [
   LEADERSHIP_END,
 ];
 
+/** The steps of a victory, joined. They must not become true by leaving out the voters or the previous leader. */
+export const VICTORY_IS_COMPLETE: Claim<OfLeadership> = [
+  /^(.*(?:voted for it|the only voter).*)$/,
+  ({ facts, previous, until }, steps) => {
+    if (previous === undefined || facts.endOf(previous, until) === undefined) return;
+    assert.match(steps, /, the leader of term \d+, |handed leadership/, "the previous leader is missing");
+  },
+];
+
 /** The member that a question is about. */
 interface OfMember {
   readonly member: string;
