@@ -1,5 +1,6 @@
 // The web worker that runs the simulator, so that the page never blocks.
 
+import "./zod-without-eval.ts";
 import { messageOf } from "../../src/base/index.ts";
 import { type GaugeReading, runScenarioWithoutModel, SteppedRun } from "../../src/lab/simulator/index.ts";
 import { formatScenarioFile, parseScenarioFile } from "../../src/lab/simulator/scenario-file/index.ts";
