@@ -31,6 +31,7 @@ const INSTALL_COMMANDS: Readonly<Record<string, string>> = {
   etcd: "apt-get install etcd-server",
   etcdctl: "apt-get install etcd-client",
   curl: "apt-get install curl",
+  "firefox-esr": "apt-get install firefox-esr",
   go: "apt-get install golang-go",
   haproxy: "apt-get install haproxy",
   nginx: "apt-get install nginx",

@@ -1,6 +1,6 @@
 // Chromium helpers for the browser tests, which are skipped if Chromium is not installed.
 import assert from "node:assert/strict";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { after, afterEach, before } from "node:test";
 import { pathToFileURL } from "node:url";
@@ -63,9 +63,9 @@ export function errorsOf(page: Page): string[] {
 }
 
 /** Saves a screenshot as test-output/web/NAME.png. */
-export async function saveScreenshot(page: Page, name: string): Promise<void> {
+export async function saveScreenshot(page: { screenshot(): Promise<Buffer> }, name: string): Promise<void> {
   mkdirSync(SCREENSHOTS, { recursive: true });
-  await page.screenshot({ path: path.join(SCREENSHOTS, `${name}.png`) });
+  writeFileSync(path.join(SCREENSHOTS, `${name}.png`), await page.screenshot());
 }
 
 /** Asserts that axe-core finds no accessibility violations in the page's current state. */
