@@ -3,7 +3,7 @@ import { fromBase64, toUint8Array } from "./bytes.ts";
 import { CallError, type MemberCalls, readResults } from "./member-calls.ts";
 
 /** The page decodes this much between two updates, which takes about 10 ms. */
-const PART_BYTES = 1_048_576;
+const UPDATE_BYTES = 1_048_576;
 /** The SHA-256 that follows the snapshot's data. */
 const CHECKSUM_BYTES = 32;
 
@@ -20,12 +20,7 @@ interface SnapshotOptions {
 
 /** Saves the file through the browser, and only if it is complete. Rejects with CallError, or when `signal` aborts. */
 export async function saveSnapshot(calls: MemberCalls, options: SnapshotOptions): Promise<void> {
-  const file = await receiveSnapshot(calls, options);
-  // A browser that is out of space reports it only when the blob is read.
-  await file
-    .slice(-1)
-    .arrayBuffer()
-    .catch(() => Promise.reject(new CallError(507, "the browser has no space for it. Use keelson snapshot save.")));
+  const file = await blobOf(readSnapshot(calls, options));
   options.signal.throwIfAborted();
   const link = document.createElement("a");
   link.href = URL.createObjectURL(file);
@@ -34,26 +29,51 @@ export async function saveSnapshot(calls: MemberCalls, options: SnapshotOptions)
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }
 
-/** Each part becomes a blob as soon as it has arrived, so that the browser can spill it to disk. */
-async function receiveSnapshot(calls: MemberCalls, { signal, progressed }: SnapshotOptions): Promise<Blob> {
+async function* readSnapshot(
+  calls: MemberCalls,
+  { signal, progressed }: SnapshotOptions,
+): AsyncGenerator<Uint8Array, void, undefined> {
   const response = await calls.open("maintenance/snapshot", {}, signal);
-  const parts: Blob[] = [];
-  let chunks: Uint8Array<ArrayBuffer>[] = [];
-  let [receivedBytes, partEnd] = [0, 0];
+  let [receivedBytes, nextUpdateBytes] = [0, 0];
   let totalBytes: number | undefined;
   for await (const message of readResults<{ blob?: string; remaining_bytes?: string }>(response)) {
     const chunk = toUint8Array(fromBase64(message.blob));
-    chunks.push(chunk);
     receivedBytes += chunk.length;
     totalBytes ??= receivedBytes + Number(message.remaining_bytes ?? 0) + CHECKSUM_BYTES;
-    if (receivedBytes < partEnd) continue;
-    parts.push(new Blob(chunks));
-    [chunks, partEnd] = [[], receivedBytes + PART_BYTES];
+    yield chunk;
+    if (receivedBytes < nextUpdateBytes) continue;
+    nextUpdateBytes = receivedBytes + UPDATE_BYTES;
     progressed({ receivedBytes, totalBytes });
     await nextTask();
   }
   if (receivedBytes !== totalBytes) throw new CallError(502, "the response is incomplete");
-  return new Blob([...parts, ...chunks]);
+}
+
+/**
+ * Streams the chunks into a blob, which the browser can spill to disk. With `new Blob`, a newly started Chromium runs
+ * out of space at 500 MB.
+ */
+async function blobOf(chunks: AsyncGenerator<Uint8Array, void, undefined>): Promise<Blob> {
+  // `blob()` replaces the stream's error with one of its own.
+  let failure: unknown = new CallError(507, "the browser has no space for it. Use keelson snapshot save.");
+  const stream = new ReadableStream<Uint8Array>({
+    async pull(controller) {
+      try {
+        const { done, value } = await chunks.next();
+        if (done) controller.close();
+        else controller.enqueue(value);
+      } catch (error) {
+        failure = error;
+        controller.error(error);
+      }
+    },
+  });
+  try {
+    return await new Response(stream).blob();
+  } catch {
+    void chunks.return();
+    throw failure;
+  }
 }
 
 /**
