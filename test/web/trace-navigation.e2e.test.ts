@@ -93,6 +93,7 @@ test("a click on the number of hidden operations shows them", { skip }, async (t
   await page.locator(".timeline canvas").click({ position: { x: x + 10, y } });
   await page.waitForFunction(`${texts}.filter(({ text }) => text === " get ").length === 18`);
   await page.waitForFunction("scrollY > 0");
+  await page.locator(".timeline .hint").waitFor({ state: "detached" });
   await saveScreenshot(page, "trace-more-after");
 });
 

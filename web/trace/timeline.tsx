@@ -64,6 +64,8 @@ export function Timeline({
     onRange,
     onClick: (x, y) => {
       const target = targetAt(x, y);
+      // The click may move what was under the pointer.
+      setHint(undefined);
       if (target !== undefined) onPick(target);
     },
   });
