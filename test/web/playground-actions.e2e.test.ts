@@ -148,3 +148,9 @@ test("a click on a step of an explanation shows its moment, and keeps the explan
   await page.keyboard.press("ArrowRight");
   await page.getByRole("heading", { name: "Why does a3 lead?" }).waitFor({ state: "detached" });
 });
+
+test("the reason why a member is down is a sentence", { skip }, async () => {
+  const page = await visit("#seed=1&at=2000&do=wipe:a1@1500");
+  await page.locator('[data-member="a1"]').click();
+  await page.locator(".why").getByText("the run killed a1 and erased its disk").waitFor();
+});
