@@ -1,7 +1,6 @@
 // `keelson course log`: shows what the replicas of a run printed and sent, in columns.
 import { Command, InvalidArgumentError } from "commander";
 import { LOG_FILE, TRACE_FILE } from "../../course/log/index.ts";
-import { isAddress } from "../../course/protocol.ts";
 import { paintFor, wantsColors, writeStderr, writeStdout } from "../../platform/terminal/index.ts";
 import { ConfigError, existingFile, integer, listOf, type ValueParser } from "../flags.ts";
 import { drawColumns } from "../lab/trace/columns/column-layout.ts";
@@ -76,7 +75,7 @@ const BUFFERING_HINT =
 
 /** Whether the user expects printed lines, but none was recorded. In Maelstrom's protocol, that output is messages. */
 function mayLackOutput({ lines, replicas }: RecordedRun, types: readonly string[] | undefined): boolean {
-  const isMaelstrom = replicas.some((id) => !isAddress(id));
+  const isMaelstrom = replicas.includes("n0");
   if (lines === undefined || isMaelstrom || types?.includes("out") === false) return false;
   return lines.every(({ source }) => source !== "out");
 }
