@@ -47,7 +47,10 @@ function leaderPeriods({ transitions, endMs }: Recording): readonly Period[] {
     else continue;
     const last = periods.pop();
     if (last !== undefined && last.from < at) periods.push({ ...last, to: at });
-    periods.push({ event, from: at, to: endMs, leaders: [...leading.values()] });
+    const leaders = [...leading.values()];
+    // A leader that resumes and steps down at the same time does not interrupt a period.
+    const continued = JSON.stringify(periods.at(-1)?.leaders) === JSON.stringify(leaders) ? periods.pop() : undefined;
+    periods.push({ event, from: at, ...continued, to: endMs, leaders });
   }
   return periods;
 }

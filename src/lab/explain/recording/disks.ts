@@ -20,7 +20,7 @@ interface Disk {
   /** The number of pending writes that waited for the last sync. The next sync can complete all of them. */
   waitingCount: number;
   readonly writes: Write[];
-  /** Whether the next completed write reports what a restart has found. */
+  /** Whether the next state event reports the log that a restart has read from the disk. */
   isRecovering: boolean;
 }
 
@@ -41,8 +41,18 @@ export class Disks {
     return entries.some((entry) => entry.index === index && entry.term === term) || index <= snapshotIndex;
   }
 
-  append({ replica, log = [] }: StateEvent): void {
-    for (const change of log) if (change.kind === "append") this.#diskOf(replica).pending.push(change.entries);
+  append({ replica, log = [] }: StateEvent, event: number): void {
+    const disk = this.#diskOf(replica);
+    const appended = log.flatMap((change) => (change.kind === "append" ? [change.entries] : []));
+    if (!disk.isRecovering) {
+      disk.pending.push(...appended);
+      return;
+    }
+    const { lastIndex = 0, snapshotIndex = 0 } = disk.writes.at(-1) ?? {};
+    for (const entries of appended) disk.writes.push({ event, entries, lastIndex, snapshotIndex });
+    disk.pending = [];
+    disk.waitingCount = 0;
+    disk.isRecovering = false;
   }
 
   persist({ replica, phase, lastIndex, snapshotIndex }: PersistEvent, event: number): void {
@@ -55,8 +65,6 @@ export class Disks {
       disk.pending.slice(0, disk.waitingCount).findLastIndex(endsThere) + 1 || disk.pending.findIndex(endsThere) + 1;
     const result = { event, lastIndex, snapshotIndex: snapshotIndex ?? disk.writes.at(-1)?.snapshotIndex ?? 0 };
     for (const entries of count === 0 ? [[]] : disk.pending.splice(0, count)) disk.writes.push({ ...result, entries });
-    if (disk.isRecovering) disk.pending = [];
-    disk.isRecovering = false;
     disk.waitingCount = disk.pending.length;
   }
 

@@ -338,7 +338,7 @@ export class Recording {
         return this.partitions.heal(event.at);
       case "state":
         this.memberships.observe(this.#state, event);
-        this.#disks.append(event);
+        this.#disks.append(event, number);
         this.entries.observe(this.#state, { event, number });
         return this.#observeRole(event.replica, number);
       case "persist":

@@ -48,10 +48,7 @@ export function electionOf(recording: Recording, candidate: TraceNodeId, event: 
   const from = Math.min(start?.event ?? event, recording.eventAt(recording.event(event).at - ELECTION_MS_MAX));
   const request = firstVoteRequest(recording, candidate, { from, to: event });
   const isOfEarlierElection =
-    start !== undefined &&
-    request !== undefined &&
-    request.event < start.event &&
-    (request.term ?? candidacy?.after.term) !== reportedTerm;
+    reportedTerm !== undefined && (request?.term ?? candidacy?.after.term ?? 0) < reportedTerm;
   const voteRequest = isOfEarlierElection ? undefined : request;
   const term = voteRequest?.term ?? reportedTerm;
   const votesFrom = voteRequest?.event ?? start?.event ?? from;

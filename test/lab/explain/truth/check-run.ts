@@ -128,7 +128,12 @@ function checkRole(run: Run, asked: Moment, member: string): void {
 /** The state with which a node took its current role. */
 function startOfRole({ states }: Facts, current: NodeState): NodeState {
   const own = states.filter(({ id, event }) => id === current.id && event <= current.event);
-  return own[own.findLastIndex(({ role }) => role !== current.role) + 1] ?? current;
+  return (
+    own[
+      own.findLastIndex(({ role, term }) => role !== current.role || (role === "candidate" && term !== current.term)) +
+        1
+    ] ?? current
+  );
 }
 
 /** The question states the member's role, and so it is a claim too. */

@@ -102,35 +102,24 @@ function leadersAt({ facts }: Context, at: number): readonly string[] {
     .map(({ id, term }) => `${id} in term ${term}`);
 }
 
-/** The first time after the step at which a leadership begins, ends or is interrupted, or else the end of the run. */
+/** The first time after the step at which the running leaders change, or else the end of the run. */
 function nextChangeOfLeaders(context: Context): number {
   const { facts, step, asked } = context;
-  const times = facts.victories.flatMap((victory) => [victory.at, facts.endOf(victory, asked.event)?.at ?? asked.at]);
-  const pauses = facts.pauses.flatMap(({ from, to }) => [from, to]).filter((at) => at <= asked.at);
-  const later = [...times, ...pauses].filter((at) => at > step.at).toSorted((one, other) => one - other);
+  const times = [
+    ...facts.victories.flatMap((victory) => [victory.at, facts.endOf(victory, asked.event)?.at ?? asked.at]),
+    ...facts.pauses.flatMap(({ from, to }) => [from, to]),
+  ];
+  const later = times.filter((at) => at > step.at && at <= asked.at).toSorted((one, other) => one - other);
   const now = leadersAt(context, step.at).join();
-  return (
-    later.find(
-      (at) => (times.includes(at) && changesRunningLeader(context, at)) || leadersAt(context, at).join() !== now,
-    ) ?? asked.at
-  );
-}
-
-/** A leader can resume or win, and step down at the same time. */
-function changesRunningLeader({ facts }: Context, at: number): boolean {
-  return facts.states.some(
-    (state) =>
-      state.at === at &&
-      state.input !== "start" &&
-      state.role !== "down" &&
-      (state.role === "leader") !== (facts.state(state.id, state.event - 1).role === "leader"),
-  );
+  return later.find((at) => leadersAt(context, at).join() !== now) ?? asked.at;
 }
 
 export const NOTABLE_CLAIMS: readonly Claim[] = [
   [
-    /^No leader for (.+?), (?:until the end|then \w+ leads term \d+)$/,
-    (context, duration) => {
+    /^No leader for (.+?), (?:until the end|then (\w+) leads term (\d+))$/,
+    (context, duration, leader, term) => {
+      const next = leadersAt(context, nextChangeOfLeaders(context));
+      assertSameNames(leader === "" ? [] : [`${leader} in term ${term}`], next.slice(0, 1));
       assertSameNames([], leadersAt(context, context.step.at));
       assertDuration(duration, { from: context.step.at, to: nextChangeOfLeaders(context) });
     },

@@ -47,7 +47,10 @@ export const LEADERSHIP_END: Claim<OfLeadership> = [
       "the fault is outside its leadership",
     );
     const recovery = facts.commits.find(
-      (commit) => commit.term === previous.term && commit.event <= last && (facts.entry(commit)?.at ?? 0) > to,
+      (commit) =>
+        commit.term === previous.term &&
+        facts.state(leader, Math.min(commit.event, last)).commitIndex >= commit.index &&
+        (facts.entry(commit)?.at ?? 0) > to,
     );
     assert.equal(recovery, undefined, `it recovered, and committed entry ${recovery?.index}`);
   },
