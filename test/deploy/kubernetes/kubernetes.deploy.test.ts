@@ -1,6 +1,9 @@
 // Tests deploy/chart and the simulator Jobs on Kubernetes. docs/internals/testing.md lists the limits of the fake
 // kubelet.
 //
+// A client writes while members are scaled, upgraded or replaced. At the end, every pod must have every acknowledged
+// write, and all pods must have reported the same cluster ID.
+//
 // The scenarios cover:
 // - Installation, scaling through 1, 3, 5, 3, 5 and 3 replicas, scaling to 0 and back, and the rejection of unsafe
 //   scaling steps, rollouts and rollbacks.
