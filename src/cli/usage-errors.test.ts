@@ -56,6 +56,7 @@ const EXPECTED_ERRORS: Readonly<Record<string, RegExp>> = {
   "endpoint --cluster health": /flags go after the command: keelson endpoint health \.\.\. --cluster$/,
   "--config-file etcd.yml": /to run a member: keelson serve --config-file \.\.\.$/,
   "get --prefix": /the key "" selects all keys$/,
+  "del --prefix": /^missing required argument 'key'$/,
   "member remove m1": /as `member list` or `lease list` prints it/,
   "-v": /Did you mean --version\?/,
   "lease grant 5s": /^<ttl> cannot be '5s'\. Allowed: an integer/,

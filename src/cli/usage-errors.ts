@@ -83,6 +83,7 @@ export function usageError(error: CommanderError, command: Command): string {
     case "commander.missingArgument":
       if (command.name() === "course") return `${message}; try keelson course simple-1, ${COURSE_ALTERNATIVES}`;
       if (command.name() === "run") return `${message}; try ./run configs/simple-1.json, ${COURSE_ALTERNATIVES}`;
+      if (command.name() === "del") return message; // it rejects an empty prefix
       return command.getOptionValue("prefix") === true ? `${message}; the key "" selects all keys` : message;
     default:
       return message.replace(/^command-argument value ('.*') is invalid for argument '([^']*)'/, "<$2> cannot be $1");

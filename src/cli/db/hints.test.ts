@@ -17,6 +17,11 @@ test("the hint for an unreachable member depends on the cause of the connection 
   assert.equal(hintOf("other"), "none");
 });
 
+test("the hint for an empty key names the flag that del accepts too", () => {
+  const error = new RpcError("invalid-argument", "etcdserver: key is not provided");
+  assert.match(hintLine(error, { isTTY: true }), /"" with --from-key/);
+});
+
 test("etcd's errors get a hint on a terminal only", () => {
   const error = new RpcError("invalid-argument", "etcdserver: user name is empty");
   assert.match(hintLine(error, { isTTY: true }), /^Hint: authentication is on: sign in with --user NAME.*\n$/);

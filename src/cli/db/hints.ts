@@ -15,7 +15,7 @@ const HINT_BY_ERROR: ReadonlyMap<ErrorName, string> = new Map([
   ["user-not-found", "`user list` shows the users, and `user add NAME` adds one"],
   ["role-not-found", "`role list` shows the roles, and `role add NAME` adds one"],
   ["lease-not-found", "the lease has expired, or never existed; `lease list` shows the IDs"],
-  ["empty-key", 'to select all keys, give the key "" with --prefix'],
+  ["empty-key", 'to select all keys, give the key "" with --from-key'],
   ["member-not-found", "`member list` shows the IDs"],
   ["no-leader", "a majority of the members must be running; `endpoint status` shows which ones respond"],
   ["learner", "give a voting member in --endpoints; `member list` shows them"],
