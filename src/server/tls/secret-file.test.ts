@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClusterSecret } from "../../db/adapters/index.ts";
+import { ClusterSecret } from "../../db/adapters/index.ts";
 import { parseSecretFile } from "./secret-file.ts";
 
 const [SECRET, NEXT] = ["0123456789abcdef".repeat(2), "fedcba9876543210".repeat(2)];
@@ -50,7 +50,8 @@ test("a comment line authenticates a member only if the secret file has no other
       .map(read)
       .entries()) {
       const savedAlike = (...others: string[]) => read(filesOf(...others)[at] ?? assert.fail());
-      assert.ok(!accepts(called, savedAlike(COMMENT)) && !accepts(called, savedAlike(COMMENT, NEXT)));
+      assert.ok(!accepts(called, new ClusterSecret([COMMENT], { isRequired: true })));
+      assert.ok(!accepts(called, savedAlike(COMMENT, NEXT)));
       assert.ok(accepts(called, savedAlike(SECRET)) && accepts(savedAlike(SECRET), called));
     }
   }
@@ -68,7 +69,8 @@ test("errors and warnings about the peer secret file include the line number", (
   assert.throws(() => warningsOf(`# ours\n${SECRET}\n\nwrapped==`), /line 4 has only 9$/);
   assert.throws(() => warningsOf("\n# to do"), /line 2 is only a comment$/);
   assert.equal(warningsOf(`${SECRET}\n${COMMENT}`), "");
-  assert.match(warningsOf(COMMENT), /line 1: .* is used as a secret/);
+  assert.throws(() => warningsOf(`${COMMENT}\n\n`), /line 1 is only a comment$/);
+  assert.match(warningsOf(`#${SECRET}`), /line 1: .* is used as a secret/);
   assert.match(warningsOf(`; ${COMMENT}\n${SECRET}`), /line 1: .* is used as a secret/);
   assert.equal(warningsOf(`# ours\n${SECRET}\n${NEXT}`), "");
 });

@@ -1,6 +1,6 @@
 // Parses --peer-secret-file, which has one secret per line. A member authenticates with the first secret and accepts
 // all of them, so that secrets can be rotated without downtime. A line that starts with # is a comment, unless the file
-// has no other lines, because a random secret may also start with #.
+// has no other lines and the line has no spaces, because a random secret may also start with #.
 import { ClusterSecret, SECRET_CHARS_MIN } from "../../db/adapters/index.ts";
 import { decodeTextFile, InputError, SETTINGS_BYTES_MAX } from "../../platform/input/index.ts";
 import type { SecuritySettings } from "../config/tls-flags.ts";
@@ -23,12 +23,13 @@ export function parseSecretFile(
 ): ClusterSecret | undefined {
   if (peerSecretFile === undefined) return undefined;
   const all = linesOf(decode(peerSecretFile, files));
-  const lines = all.every(isComment) ? all : all.filter((line) => !isComment(line));
+  const hasOnlyComments = all.every(isComment);
+  const lines = all.filter((line) => !isComment(line) || (hasOnlyComments && !/\s/.test(line.text)));
   const [first, ...others] = lines.map(({ text }) => text);
   const short = lines.find(({ text }) => text.length < SECRET_CHARS_MIN);
   if (first === undefined || short !== undefined)
     throw new Error(
-      `${peerSecretFile} must have a secret of at least ${SECRET_CHARS_MIN} characters on one line, such as the output of "openssl rand -hex 32"; ${describeProblem(short)}`,
+      `${peerSecretFile} must have a secret of at least ${SECRET_CHARS_MIN} characters on one line, such as the output of "openssl rand -hex 32"; ${describeProblem(short ?? all[0])}`,
     );
   const warning = proseWarning(lines);
   if (warning !== undefined) warn?.(`--peer-secret-file ${peerSecretFile}, ${warning}`);
@@ -46,9 +47,9 @@ function isComment({ text }: Line): boolean {
   return text.startsWith("#");
 }
 
-function describeProblem(short: Line | undefined): string {
-  if (short === undefined) return "it is empty";
-  return `line ${short.number} ${isComment(short) ? "is only a comment" : `has only ${short.text.length}`}`;
+function describeProblem(line: Line | undefined): string {
+  if (line === undefined) return "it is empty";
+  return `line ${line.number} ${isComment(line) ? "is only a comment" : `has only ${line.text.length}`}`;
 }
 
 /** A generated secret has no spaces. One line with spaces may be a passphrase. */
