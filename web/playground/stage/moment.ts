@@ -20,6 +20,8 @@ export interface Moment {
   /** The leader with the highest term. */
   readonly leader: string | undefined;
   readonly cutOff: ReadonlySet<string>;
+  /** The members that have an entry on their disks. */
+  readonly holdersOf: (entry: TraceEntry) => readonly string[];
 }
 
 const EMPTY_VIEW: RunView = { replicas: {}, underway: [], operations: [] };
@@ -38,7 +40,8 @@ export function momentAt(recording: Recording, at: number, readings = new Readin
   const membership = view.replicas[leader ?? members[0] ?? ""]?.membership;
   const voters = membership?.voters ?? members;
   const cutOff = membersWithoutQuorum(view.partition, { members, voters });
-  return { event, at, view, readings, members, voters, leader, cutOff };
+  const holdersOf = (entry: TraceEntry) => recording.holdersOf(entry, event);
+  return { event, at, view, readings, members, voters, leader, cutOff, holdersOf };
 }
 
 function displayedView(

@@ -60,13 +60,11 @@ function quorumNote(
 }
 
 /** The voters that have an entry on their disks. */
-function countCopies({ index, term, text }: TraceEntry, { voters, view }: Moment): number {
-  return voters.filter((voter) => {
-    const { log, durable } = view.replicas[voter] ?? {};
-    const entry = log?.entries.find((each) => each.index === index);
-    // Two leaders of one term give the same index and term to different entries.
-    return entry?.term === term && entry.text === text && (durable?.lastIndex ?? 0) >= index;
-  }).length;
+function countCopies(entry: TraceEntry, { voters, view, holdersOf }: Moment): number {
+  // Two leaders of one term give the same index and term to different entries.
+  const hasSameText = (voter: string) =>
+    view.replicas[voter]?.log?.entries.find(({ index }) => index === entry.index)?.text === entry.text;
+  return holdersOf(entry).filter((holder) => voters.includes(holder) && hasSameText(holder)).length;
 }
 
 function anomalyText(anomaly: Anomaly, member: string, { view }: Moment): string | undefined {
