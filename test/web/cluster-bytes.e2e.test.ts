@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { Prng } from "../../src/base/index.ts";
 import { type Bytes, bytesOf, textOf } from "../../web/cluster/bytes.ts";
 import { changesBetween } from "../../web/cluster/keys/difference.ts";
-import { bytesOfDraft, draftOf, escapedDraftOf, pasteInto } from "../../web/cluster/keys/draft.ts";
+import { bytesOfDraft, decodedDraftOf, draftOf, escapedDraftOf, pasteInto } from "../../web/cluster/keys/draft.ts";
 import { distinctPieces, formatKey, unescaped } from "../../web/cluster/keys/escapes.ts";
 import { flattenJson, indentedJson } from "../../web/cluster/keys/json.ts";
 import { arbitraryBytes, generatedValue } from "./generated-values.ts";
@@ -58,6 +58,12 @@ test("pasted text keeps its line endings, and the caret follows it", () => {
   const crlf = draftOf("a\r\nb");
   assert.equal(bytesOfDraft(pasteInto(crlf, "c\n", { start: 2, end: 2 }).draft), "a\r\nc\r\nb");
   assert.equal(bytesOfDraft(pasteInto(crlf, "c\n", { start: 0, end: 3 }).draft), "c\n");
+});
+
+test("a backslash at the end of a CRLF line keeps its carriage return among escaped bytes", () => {
+  const { draft } = pasteInto(draftOf("\0"), "make \\\r\nall \\\\\r\n", { start: 4, end: 4 });
+  assert.equal(bytesOfDraft(draft), "\0make \\\r\nall \\\r\n");
+  assert.equal(bytesOfDraft(decodedDraftOf(draftOf("\\x00 \\\r\nall"))), "\0 \\\r\nall");
 });
 
 test("different values are never displayed as the same text", () => {

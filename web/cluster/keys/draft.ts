@@ -39,6 +39,14 @@ export function bytesOfDraft({ text, notation }: Draft): Bytes {
   return bytesOf(notation === "crlf" ? text.replaceAll("\n", "\r\n") : text);
 }
 
+/** Reads the escape sequences in a text draft as the bytes that they stand for. */
+export function decodedDraftOf({ text, notation }: Draft): Draft {
+  return {
+    text: escapeCarriageReturns(notation === "crlf" ? text.replaceAll("\n", "\r\n") : text),
+    notation: "escaped",
+  };
+}
+
 /**
  * Replaces a selection with pasted text, and keeps its carriage returns. The notation changes if the result requires
  * it. Lines with LF that are pasted between CRLF lines get CRLF, like typed lines.
@@ -51,11 +59,16 @@ export function pasteInto(
   const [head, tail] = [text.slice(0, start), text.slice(end)];
   const keepsCrlf = notation === "crlf" && `${head}${tail}`.includes("\n") && !pasted.includes("\r");
   if (notation === "escaped" || keepsCrlf) {
-    const beforeCaret = head + pasted.replaceAll("\r", "\\r");
+    const beforeCaret = escapeCarriageReturns(head + pasted);
     return { draft: { text: beforeCaret + tail, notation }, caret: beforeCaret.length };
   }
   const tailBytes = bytesOfDraft({ text: tail, notation });
   const draft = draftOf(bytesOfDraft({ text: head, notation }) + bytesOf(pasted) + tailBytes);
   const afterCaret = draft.notation === "escaped" ? escaped(tailBytes, "lines") : tail;
   return { draft, caret: draft.text.length - afterCaret.length };
+}
+
+/** An unpaired backslash before a carriage return is doubled, because it would otherwise cancel the escape. */
+function escapeCarriageReturns(text: string): string {
+  return text.replace(/\\\\|\\(?=\r)/g, "\\\\").replaceAll("\r", "\\r");
 }

@@ -3,7 +3,16 @@ import type { JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Bytes } from "../bytes.ts";
 import { pluralize } from "../numbers.ts";
-import { bytesOfDraft, type Draft, draftOf, escapedDraftOf, type Notation, pasteInto, textDraftOf } from "./draft.ts";
+import {
+  bytesOfDraft,
+  type Draft,
+  decodedDraftOf,
+  draftOf,
+  escapedDraftOf,
+  type Notation,
+  pasteInto,
+  textDraftOf,
+} from "./draft.ts";
 import { hasInvisibleCharacters } from "./escapes.ts";
 
 const NOTES: Readonly<Record<Notation, string>> = {
@@ -84,8 +93,6 @@ export function ValueField({ editor, rows, autofocus = false }: ValueFieldProps)
 
 /** Points out text that may not stand for the bytes that the user expects. */
 function TextHints({ editor: { draft, setDraft } }: { readonly editor: Editor }): JSX.Element {
-  const decode = (): void =>
-    setDraft({ text: draft.text.replaceAll("\n", draft.notation === "crlf" ? "\\r\n" : "\n"), notation: "escaped" });
   return (
     <>
       {hasInvisibleCharacters(draft.text) && (
@@ -94,7 +101,7 @@ function TextHints({ editor: { draft, setDraft } }: { readonly editor: Editor })
       {/\\x[0-9a-f]{2}/i.test(draft.text) && (
         <p>
           In text, \xNN is four characters.{" "}
-          <button type="button" class="button" onClick={decode}>
+          <button type="button" class="button" onClick={() => setDraft(decodedDraftOf(draft))}>
             Decode it as one byte
           </button>
         </p>
