@@ -85,6 +85,27 @@ test("pasted line endings are stored as they were copied", { skip }, async () =>
   assert.equal(await storedBytes(client, "mixed"), "a\r\nb\r!x\ny");
 });
 
+test("undo reverts a paste with CRLF, and the format that it selected", { skip }, async () => {
+  await client.put("undone", "x\\y\nz");
+  const page = await openUi(cluster.member(0), { permissions: ["clipboard-read", "clipboard-write"] });
+  await editKey(page, "undone");
+  await page.evaluate(String.raw`navigator.clipboard.writeText("a\r\nb")`);
+  for (const [keys, bytes] of [
+    ["End", 5],
+    ["V", 9],
+    ["Z", 5],
+    ["A", 5],
+    ["V", 4],
+    ["Z", 5],
+  ] as const) {
+    await valueField(page).press(`ControlOrMeta+${keys}`);
+    await sizeIs(page, bytes);
+  }
+  await page.keyboard.type("!");
+  await finishDialog(page, "Save");
+  assert.equal(await storedBytes(client, "undone"), "x\\y\nz!");
+});
+
 test("seeded arbitrary bytes can be typed, and are unchanged by a later edit", { skip }, async () => {
   const page = await openUi(cluster.member(0));
   for (let seed = 1; seed <= 12; seed++) {

@@ -48,10 +48,19 @@ interface ValueFieldProps {
   readonly autofocus?: boolean;
 }
 
+/** An insertion that bypassed the browser's undo history. */
+interface Paste {
+  readonly before: Draft;
+  readonly after: Draft;
+  /** The end of the selection that it replaced. */
+  readonly end: number;
+}
+
 export function ValueField({ editor, rows, autofocus = false }: ValueFieldProps): JSX.Element {
   const { draft, value, setDraft } = editor;
   const field = useRef<HTMLTextAreaElement>(null);
   const caretAfterPaste = useRef<number>(undefined);
+  const pastes = useRef<Paste[]>([]).current;
   useLayoutEffect(() => {
     const caret = caretAfterPaste.current;
     if (caret !== undefined) field.current?.setSelectionRange(caret, caret);
@@ -65,7 +74,18 @@ export function ValueField({ editor, rows, autofocus = false }: ValueFieldProps)
     if (pasted.draft.notation === draft.notation && !inserted.includes("\r")) return;
     event.preventDefault();
     caretAfterPaste.current = pasted.caret;
+    pastes.push({ before: draft, after: pasted.draft, end });
     setDraft(pasted.draft);
+  };
+  const undoPaste = (event: KeyboardEvent): void => {
+    const isUndo =
+      (event.ctrlKey || event.metaKey) && !event.shiftKey && !event.altKey && event.key.toLowerCase() === "z";
+    const last = pastes.at(-1);
+    if (!isUndo || last?.after.text !== draft.text || last.after.notation !== draft.notation) return;
+    event.preventDefault();
+    pastes.pop();
+    caretAfterPaste.current = last.end;
+    setDraft(last.before);
   };
   return (
     <>
@@ -79,6 +99,7 @@ export function ValueField({ editor, rows, autofocus = false }: ValueFieldProps)
           onInput={({ currentTarget }) => setDraft({ ...draft, text: currentTarget.value })}
           onPaste={(event) => keepLineEndings(event, event.clipboardData?.getData("text/plain") ?? "")}
           onBeforeInput={(event) => keepLineEndings(event, event.data ?? "")}
+          onKeyDown={undoPaste}
           spellcheck={false}
           autofocus={autofocus}
         />
