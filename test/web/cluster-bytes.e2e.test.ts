@@ -5,7 +5,7 @@ import { Prng } from "../../src/base/index.ts";
 import { type Bytes, bytesOf, textOf } from "../../web/cluster/bytes.ts";
 import { changesBetween } from "../../web/cluster/keys/difference.ts";
 import { bytesOfDraft, decodedDraftOf, draftOf, escapedDraftOf, pasteInto } from "../../web/cluster/keys/draft.ts";
-import { distinctPieces, formatKey, unescaped } from "../../web/cluster/keys/escapes.ts";
+import { distinctPieces, formatKey, hasInvisibleCharacters, unescaped } from "../../web/cluster/keys/escapes.ts";
 import { flattenJson, indentedJson } from "../../web/cluster/keys/json.ts";
 import { arbitraryBytes, generatedValue } from "./generated-values.ts";
 
@@ -89,6 +89,16 @@ test("a displayed key name has no invisible characters, and unescapes to the ori
     assert.equal(unescaped(formatKey(key)), key);
     assert.doesNotMatch(formatKey(key), /[\p{Cc}\p{Cf}]|^ | $/u);
   });
+});
+
+test("characters without a glyph are escaped, unless they select an emoji", () => {
+  for (const text of ["a\u034f", "a\ufe0f", "1\ufe0f", "a\u{e0100}", "a\u3164", "a\u2800"]) {
+    assert.match(formatKey(bytesOf(text)), /^.(?:\\x[0-9a-f]{2})+$/);
+    assert.ok(hasInvisibleCharacters(text));
+  }
+  const warningSign = "\u26a0\ufe0f";
+  assert.equal(formatKey(bytesOf(`${warningSign}\ufe0f`)), `${warningSign}\\xef\\xb8\\x8f`);
+  assert.ok(!hasInvisibleCharacters(warningSign));
 });
 
 const LEAVES = [

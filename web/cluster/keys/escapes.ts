@@ -13,8 +13,10 @@ export type Layout = "line" | "lines";
 /** Matches a well-formed UTF-8 sequence (Unicode, table 3-7), or else a single byte. */
 const CHARACTER =
   /([ -~]+|[\xc2-\xdf][\x80-\xbf]|(?:\xe0[\xa0-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]|\xed[\x80-\x9f]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf])[\x80-\xbf])|./gs;
-/** Controls, format characters such as the byte order mark, and all spaces but U+0020. */
-const INVISIBLE = /(?! )[\p{Cc}\p{Cf}\p{Z}]/u;
+/** Controls, format characters such as the byte order mark, other characters without a glyph, and all spaces but U+0020. */
+const INVISIBLE = /(?! )[\p{Cc}\p{Cf}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]/u;
+/** A variation selector has a visible effect if it turns a symbol into an emoji. */
+const SELECTED_EMOJI = /(?!\p{Emoji_Presentation})\p{Extended_Pictographic}\ufe0f/gu;
 const SHORT_ESCAPES: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 const ESCAPED_BYTES: Readonly<Record<string, Bytes>> = { n: "\n", r: "\r", t: "\t", "\\": "\\" };
 
@@ -22,10 +24,13 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export function splitIntoPieces(bytes: Bytes, layout: Layout): readonly Piece[] {
   const pieces: { text: string; readonly isEscape: boolean }[] = [];
+  let previous = "";
   for (const [found, wellFormed] of bytes.matchAll(CHARACTER)) {
     const text = found < "\x80" ? found : decoder.decode(toUint8Array(found));
     const isLayout = layout === "lines" && (found === "\n" || found === "\t");
-    const isEscape = !isLayout && (wellFormed === undefined || INVISIBLE.test(text));
+    const selectsEmoji = text === "\ufe0f" && (previous + text).search(SELECTED_EMOJI) >= 0;
+    const isEscape = !isLayout && !selectsEmoji && (wellFormed === undefined || INVISIBLE.test(text));
+    previous = text;
     const written = isEscape ? Array.from(found, escapeOf).join("") : text;
     const last = pieces.at(-1);
     if (last?.isEscape === isEscape) last.text += written;
@@ -57,7 +62,7 @@ export function distinctPieces(bytes: Bytes, layout: Layout): readonly Piece[] {
 
 /** Whether the text has characters that would be escaped in the layout "lines". */
 export function hasInvisibleCharacters(text: string): boolean {
-  return INVISIBLE.test(text.replace(/[\n\t]/g, ""));
+  return INVISIBLE.test(text.replace(SELECTED_EMOJI, "").replace(/[\n\t]/g, ""));
 }
 
 /** Backslashes are doubled, so that `unescaped` returns the same bytes. */
