@@ -140,3 +140,19 @@ test("the course replica acknowledges each put exactly once in a burst of 300", 
   cluster.run(2_000);
   for (const value of values) assert.deepEqual(cluster.answersTo(`PUTK${value}`), ["ok"]);
 });
+
+test("an idle leader responds to a get that it held in doubt, whenever the missing replica returns", () => {
+  for (let absentMs = 1000; absentMs <= 12_000; absentMs += 500) {
+    const { cluster, leader, followers } = elected();
+    const absent = followers.at(-1);
+    cluster.isLost = ({ type }) => type === "Answered";
+    cluster.put(leader, { key: "K", value: "V" });
+    cluster.kill(leader);
+    const returnsAt = cluster.now + absentMs;
+    cluster.isLost = ({ src, dst }) => cluster.now < returnsAt && [src, dst].includes(absent ?? "");
+    cluster.get(followers[0] ?? "", { key: "other", MID: "wake" });
+    cluster.get(successor(cluster, leader), { key: "K", MID: "get" });
+    cluster.run(13_000);
+    assert.deepEqual(cluster.answersTo("get"), ["ok V"], `absent for ${absentMs} ms`);
+  }
+});

@@ -124,7 +124,7 @@ export class Answers {
    * answered last holds the latest value.
    */
   takeDue(through: number, now: number): AppliedCommand[] {
-    const inDoubt = !this.#haveAllReported() && now - this.#termBeganAt < this.#doubtMs;
+    const inDoubt = this.isInDoubt(now);
     const heldKeys = new Set(
       this.#open.filter(({ term }) => inDoubt && term < this.#term).map(({ command }) => command.key),
     );
@@ -134,6 +134,11 @@ export class Answers {
     const doubtful = this.#open.map(({ index }) => index).filter((index) => index <= through);
     this.#answered = merge(this.#answered, { through, doubtful });
     return due;
+  }
+
+  /** Whether the leader still waits for reports on the commands of earlier terms. */
+  isInDoubt(now: number): boolean {
+    return !this.#haveAllReported() && now - this.#termBeganAt < this.#doubtMs;
   }
 
   #haveAllReported(): boolean {

@@ -120,6 +120,7 @@ export class CourseReplica {
       this.#responses.respondThrough(this.#node.lastApplied, now);
       this.#requests.serveAll(now);
     } else {
+      if (this.#node.role === "leader") this.#responses.respondAfterDoubt(this.#node.lastApplied, now);
       this.#requests.redirectOverdue(this.#peers.mostSilent, now);
     }
     this.#processReadys(now);

@@ -25,6 +25,8 @@ export class Responses {
   #sending: { readonly answered: Answered; readonly at: number } | undefined;
   /** The record as it was last persisted. */
   #persisted: Answered;
+  /** The term in which `respondAfterDoubt` awaits a confirmation. */
+  #confirmingInTerm: number | undefined;
 
   constructor(parts: {
     node: RaftNode;
@@ -83,6 +85,20 @@ export class Responses {
     if (!this.hasOpen) return;
     if (this.#leadership.isInTouch(now)) this.#respond(through, now);
     else this.#leadership.confirm(now, (later) => this.#respond(through, later));
+  }
+
+  /**
+   * Responds as the leader to the commands that were held in doubt, once they are due. An idle leader is rarely in
+   * touch, and no other request may arrive to make it confirm its leadership.
+   */
+  respondAfterDoubt(through: number, now: number): void {
+    const { term } = this.#node;
+    if (!this.hasOpen || this.#answers.isInDoubt(now) || this.#confirmingInTerm === term) return;
+    this.#confirmingInTerm = term;
+    this.#leadership.confirm(now, (later) => {
+      this.#confirmingInTerm = undefined;
+      this.#respond(through, later);
+    });
   }
 
   /** Merges the record in another replica's message, which Raft has already handled. */
