@@ -22,8 +22,11 @@ import { REACTION_MS, ROUND_TRIP_MS } from "../staging/times.ts";
 import type { Step } from "../step.ts";
 import { LARGE_VALUE_LENGTH } from "../traffic.ts";
 
-/** The number of stranded entries. A replica that passes `long-catch-up` sends fewer than the maximum in one append. */
-const ENTRIES = { first: 120, max: 720 };
+/**
+ * The number of stranded entries. A replica that passes `long-catch-up` sends fewer than the maximum in one append. The
+ * second attempt uses only a few, for a leader that backtracks too slowly for more.
+ */
+const ENTRIES = { few: 16, first: 120, max: 720 };
 
 /** A socket's default buffer holds this many requests, even if the replica reads none meanwhile. */
 const BURST_PUTS = 120;
@@ -64,11 +67,12 @@ export const figure8: Step = {
     const entriesMax = this.protocol === "maelstrom" ? ENTRIES.first : ENTRIES.max;
     let roles: Roles = first;
     let earlier: PhaseCState | undefined;
-    for (let total = ENTRIES.first; ; ) {
+    for (let total = cluster.attempt === 2 ? ENTRIES.few : ENTRIES.first; ; ) {
       const state = yield* runPhasesAToC(cluster, roles, { total, key });
       const isSplit = wasSplit(cluster, state, earlier);
       const growth = Math.min(GROWTH.max, entriesMax / total, APPEND_BYTES_MAX / state.largestLength);
-      const isLastRound = isSplit || !state.isAccepted || !state.canGrow || growth < GROWTH.min;
+      const isSlow = state.elapsedMs > cluster.timeoutMs / 4;
+      const isLastRound = isSplit || isSlow || total === ENTRIES.few || !state.canGrow || growth < GROWTH.min;
       if (isLastRound) return yield* runPhaseD(cluster, state, { key, isSplit });
       cluster.describe(
         "The old entries may all have fit into one AppendEntries request, so the step healed the network and " +
@@ -117,7 +121,7 @@ function* strandInBursts(
   { leader, follower, total, key }: { leader: CourseAddress; follower: CourseAddress; total: number; key: string },
 ): Script<TrackedPut[]> {
   const { client, traffic } = cluster;
-  const puts = yield* strandPuts(cluster, { leader, follower, total: BURST_PUTS, key });
+  const puts = yield* strandPuts(cluster, { leader, follower, total: Math.min(total, BURST_PUTS), key });
   // Keep the other replicas from electing a leader for now.
   cluster.connect([leader, follower]);
   for (let sent = BURST_PUTS; ; sent += BURST_PUTS) {
@@ -135,6 +139,9 @@ function* strandInBursts(
 /** Stages (d) of the figure, which a correct leader may have turned into (e). */
 function* runPhaseD(cluster: Cluster, state: PhaseCState, { key, isSplit }: { key: string; isSplit: boolean }): Script {
   const { s1, s2, s3, s5, total, isComplete, isWithheld, isAccepted, isAcknowledged } = state;
+  const mayRetry = cluster.attempt < ATTEMPTS_BEFORE_NOTE;
+  const lag = `${s3} may not have accepted the old entries.`;
+  assume(isAccepted || !mayRetry || !cluster.traffic.showsValues, lag);
   // A leader that has not acknowledged the put may still have committed it, so keep that leader for a later check.
   if (isAcknowledged) crash(cluster, s1);
   else suspend(cluster, s1);
@@ -145,10 +152,10 @@ function* runPhaseD(cluster: Cluster, state: PhaseCState, { key, isSplit }: { ke
   const hasWon = yield* campaignWithStaleLog(cluster, s5, { puts: [{ key }], among: cluster.except(s1) });
   if (hasWon && !isAcknowledged) yield* readFromFormerLeader(cluster, s1);
 
-  if (!isAccepted) cluster.notes.push(`The rule may be untested: ${s3} may not have accepted the old entries.`);
+  if (!isAccepted) cluster.notes.push(`The rule may be untested: ${lag}`);
   // If the old entries spanned several appends, a leader without the rule would have acknowledged the put earlier.
   if (!isAccepted || hasWon || (isSplit && isAcknowledged)) return;
-  const mayRetry = cluster.attempt < ATTEMPTS_BEFORE_NOTE;
+  assume(total !== ENTRIES.few, `${s5} did not win, so a few old entries may not be enough to test the rule.`);
   assume(!(mayRetry && isWithheld), `${s5} did not win, although ${s3} had no entry from the newest term.`);
   // On a busy machine, a leader may step down in the middle of a long burst.
   const isCutShort = total > ENTRIES.first && !isComplete;

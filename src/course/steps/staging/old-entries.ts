@@ -1,8 +1,9 @@
 // Lets a re-elected leader send the entries of its earlier term to a follower, but no newer entry.
 //
 // A sent entry is not yet an accepted one. A leader that moves nextIndex back by one per rejection sends the last old
-// entry first, and the first old entry only many round trips later. So the follower counts as having the first old
-// entry only when the leader has sent that entry, and has then stopped sending it.
+// entry first, and the first old entry only many round trips later. If the follower also lacks earlier entries, the leader
+// then moves further back. So the follower counts as having the first old entry only when the leader has sent that
+// entry, and has gone on to later entries or to heartbeats.
 import type { CourseAddress } from "../../protocol.ts";
 import type { Interceptor } from "../../runner/world/network.ts";
 import { assume, type Script } from "../attempt.ts";
@@ -32,6 +33,8 @@ export interface Replication {
   readonly isWithheld: boolean;
   /** Whether the follower is known to have accepted the first old entry. */
   readonly isAccepted: boolean;
+  /** How long the leader took to get there. */
+  readonly elapsedMs: number;
   /** Whether the leader has acknowledged the first stranded put. */
   readonly isAcknowledged: boolean;
 }
@@ -59,10 +62,12 @@ export function* replicateOldEntries(cluster: Cluster, situation: Situation): Sc
   if (!(yield* waitFor(() => link.hasSentAny, cluster.timeoutMs / 2))) cluster.client.put(leader);
   const hasBegun = yield* waitFor(() => link.hasSentAny, cluster.timeoutMs / 2);
   assume(hasBegun, `The tester could not find the old entries in any message from ${leader} to ${follower}.`);
-  const isAccepted = (yield* waitFor(() => link.hasMovedOn, 2 * cluster.timeoutMs)) ?? false;
-  yield* waitFor(() => false, BATCH_MS);
+  const stopwatch = cluster.clock.stopwatch();
+  const isAccepted = (yield* waitFor(() => link.hasMovedOn, cluster.timeoutMs)) ?? false;
+  const elapsedMs = stopwatch();
+  if (isAccepted) yield* waitFor(() => false, BATCH_MS);
   const { largestLength, isWithheld } = link;
-  return { largestLength, isWithheld, isAccepted, isAcknowledged: isAcknowledged() };
+  return { largestLength, isWithheld, isAccepted, elapsedMs, isAcknowledged: isAcknowledged() };
 }
 
 /** Observes and controls the messages from the leader to the follower. */
@@ -70,7 +75,7 @@ class WatchedLink {
   largestLength = 0;
   /** Whether a message has contained an old entry. */
   hasSentAny = false;
-  /** Whether the first old entry was sent, and the latest message no longer contains it. */
+  /** Whether the messages show that the follower has the first old entry. Encoded messages never do. */
   hasMovedOn = false;
   isWithheld = false;
   #hasSentFirst = false;
@@ -79,8 +84,9 @@ class WatchedLink {
   readonly #situation: Situation;
   readonly #showsValues: boolean;
   readonly #hasCampaigned: () => boolean;
-  /** The values of the puts that are known to be in the leader's log. */
   readonly #values: readonly string[];
+  /** The value of the last put that is known to be in the leader's log. */
+  readonly #lastValue: string | undefined;
 
   constructor({ traffic, clock }: Cluster, situation: Situation) {
     const { leader, stranded } = situation;
@@ -89,7 +95,8 @@ class WatchedLink {
     this.#situation = situation;
     this.#showsValues = traffic.showsValues;
     this.#hasCampaigned = () => campaigns(leader) > 0;
-    this.#values = stranded.slice(0, Math.max(1, countAppended(stranded))).map(({ request }) => request.value);
+    this.#values = stranded.map(({ request }) => request.value);
+    this.#lastValue = this.#values[Math.max(0, countAppended(stranded) - 1)];
   }
 
   decide({ from, to, message }: Parameters<Interceptor>[0]): ReturnType<Interceptor> {
@@ -104,22 +111,25 @@ class WatchedLink {
   /**
    * If the first old entry is sent without the last one, every later append with the last one is dropped. The follower
    * then rejects all entries of the new term, even if the leader doesn't wait for replies. Otherwise the appends
-   * are only delayed.
+   * after the first entry are only delayed, so that the step can intervene after a premature response.
    */
   #decideByValues(text: string): ReturnType<Interceptor> {
     const hasEntry = (value: string | undefined) => value !== undefined && containsValue(text, value);
-    const [hasFirst, hasLast] = [hasEntry(this.#values[0]), hasEntry(this.#values.at(-1))];
+    const [hasFirst, hasLast] = [hasEntry(this.#values[0]), hasEntry(this.#lastValue)];
     if (hasFirst && !this.#hasSentFirst) this.isWithheld = !hasLast;
-    this.hasSentAny ||= this.#values.some(hasEntry);
+    const hasAny = this.#values.some(hasEntry);
+    const isHeartbeat = !this.isWithheld && text.length < LARGE_MESSAGE_BYTES;
+    const isBeyondFirst = this.#hasSentFirst && !hasFirst && (hasAny || isHeartbeat);
+    this.hasSentAny ||= hasAny;
     this.#hasSentFirst ||= hasFirst;
-    this.hasMovedOn = this.#hasSentFirst && !hasFirst;
+    this.hasMovedOn ||= isBeyondFirst;
     if (this.isWithheld) return hasLast ? "lose" : "pass";
-    return this.#hasSentFirst ? "hold" : "pass";
+    return isBeyondFirst ? "hold" : "pass";
   }
 
   /**
-   * If the entries are encoded, only the size of a message shows that it contains some. Each message is delayed, so that
-   * the step can intervene after a premature response, and those that immediately follow a large one are dropped.
+   * If the entries are encoded, only the size of a message shows that it contains some. From then on, each message
+   * is delayed, and those that immediately follow a large one are dropped.
    */
   #decideBySize(text: string): ReturnType<Interceptor> {
     const { now } = this.#clock;
@@ -127,7 +137,6 @@ class WatchedLink {
     const isLarge = text.length >= LARGE_MESSAGE_BYTES;
     if (isLarge) this.#largeSentAt = now;
     this.hasSentAny ||= isLarge;
-    this.hasMovedOn = this.hasSentAny && !isLarge;
     return this.hasSentAny ? "hold" : "pass";
   }
 }
