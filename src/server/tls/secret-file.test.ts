@@ -70,6 +70,7 @@ test("errors and warnings about the peer secret file include the line number", (
   assert.throws(() => warningsOf("\n# to do"), /line 2 is only a comment$/);
   assert.equal(warningsOf(`${SECRET}\n${COMMENT}`), "");
   assert.throws(() => warningsOf(`${COMMENT}\n\n`), /line 1 is only a comment$/);
+  assert.throws(() => warningsOf(["#".repeat(40), COMMENT].join("\n")), /line 1 is only a comment$/);
   assert.match(warningsOf(`#${SECRET}`), /line 1: .* is used as a secret/);
   assert.match(warningsOf(`; ${COMMENT}\n${SECRET}`), /line 1: .* is used as a secret/);
   assert.equal(warningsOf(`# ours\n${SECRET}\n${NEXT}`), "");

@@ -1,6 +1,6 @@
 // Parses --peer-secret-file, which has one secret per line. A member authenticates with the first secret and accepts
 // all of them, so that secrets can be rotated without downtime. A line that starts with # is a comment, unless the file
-// has no other lines and the line has no spaces, because a random secret may also start with #.
+// has no other lines and no spaces, because a random secret may also start with #.
 import { ClusterSecret, SECRET_CHARS_MIN } from "../../db/adapters/index.ts";
 import { decodeTextFile, InputError, SETTINGS_BYTES_MAX } from "../../platform/input/index.ts";
 import type { SecuritySettings } from "../config/tls-flags.ts";
@@ -23,8 +23,8 @@ export function parseSecretFile(
 ): ClusterSecret | undefined {
   if (peerSecretFile === undefined) return undefined;
   const all = linesOf(decode(peerSecretFile, files));
-  const hasOnlyComments = all.every(isComment);
-  const lines = all.filter((line) => !isComment(line) || (hasOnlyComments && !/\s/.test(line.text)));
+  const mayBeRandom = all.every((line) => isComment(line) && !/\s/.test(line.text));
+  const lines = mayBeRandom ? all : all.filter((line) => !isComment(line));
   const [first, ...others] = lines.map(({ text }) => text);
   const short = lines.find(({ text }) => text.length < SECRET_CHARS_MIN);
   if (first === undefined || short !== undefined)
