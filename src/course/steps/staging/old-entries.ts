@@ -78,7 +78,8 @@ class WatchedLink {
   /** Whether the messages show that the follower has the first old entry. Encoded messages never do. */
   hasMovedOn = false;
   isWithheld = false;
-  #hasSentFirst = false;
+  /** The length of the latest message with the first old entry, or 0 if there was none. */
+  #firstBatchLength = 0;
   #largeSentAt = Number.NEGATIVE_INFINITY;
   readonly #clock: StepClock;
   readonly #situation: Situation;
@@ -116,12 +117,14 @@ class WatchedLink {
   #decideByValues(text: string): ReturnType<Interceptor> {
     const hasEntry = (value: string | undefined) => value !== undefined && containsValue(text, value);
     const [hasFirst, hasLast] = [hasEntry(this.#values[0]), hasEntry(this.#lastValue)];
-    if (hasFirst && !this.#hasSentFirst) this.isWithheld = !hasLast;
+    const hasSentFirst = this.#firstBatchLength > 0;
+    if (hasFirst && !hasSentFirst) this.isWithheld = !hasLast;
     const hasAny = this.#values.some(hasEntry);
-    const isHeartbeat = !this.isWithheld && text.length < LARGE_MESSAGE_BYTES;
-    const isBeyondFirst = this.#hasSentFirst && !hasFirst && (hasAny || isHeartbeat);
+    // A batch of earlier entries is about as long as the batch that contained the first old entry.
+    const isHeartbeat = !this.isWithheld && text.length < Math.min(LARGE_MESSAGE_BYTES, 0.75 * this.#firstBatchLength);
+    if (hasFirst) this.#firstBatchLength = text.length;
+    const isBeyondFirst = hasSentFirst && !hasFirst && (hasAny || isHeartbeat);
     this.hasSentAny ||= hasAny;
-    this.#hasSentFirst ||= hasFirst;
     this.hasMovedOn ||= isBeyondFirst;
     if (this.isWithheld) return hasLast ? "lose" : "pass";
     return isBeyondFirst ? "hold" : "pass";
