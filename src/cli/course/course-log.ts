@@ -66,7 +66,7 @@ async function printLog(path: string, options: CourseLogOptions): Promise<void> 
   writeStdout(`${[...drawColumns(entries, { replicas, width, paint })].join("\n")}\n`, { colors });
   if (entries.length === 0)
     writeStderr(`keelson: nothing matches${types === undefined ? "" : availableTypesHint(run, all)}\n`);
-  if (mayLackOutput(run, types)) writeStderr(`keelson: ${BUFFERING_HINT}\n`);
+  if (mayLackOutput(run, options)) writeStderr(`keelson: ${BUFFERING_HINT}\n`);
 }
 
 const BUFFERING_HINT =
@@ -74,9 +74,10 @@ const BUFFERING_HINT =
   "killed; flush each line, as with print(..., flush=True) in Python, or print to standard error";
 
 /** Whether the user expects printed lines, but none was recorded. In Maelstrom's protocol, that output is messages. */
-function mayLackOutput({ lines, replicas }: RecordedRun, types: readonly string[] | undefined): boolean {
+function mayLackOutput({ lines, replicas }: RecordedRun, { type: types, from, to }: CourseLogOptions): boolean {
   const isMaelstrom = replicas.includes("n0");
-  if (lines === undefined || isMaelstrom || types?.includes("out") === false) return false;
+  const isExcerpt = from !== undefined || to !== undefined || types?.includes("out") === false;
+  if (lines === undefined || isMaelstrom || isExcerpt) return false;
   return lines.every(({ source }) => source !== "out");
 }
 
