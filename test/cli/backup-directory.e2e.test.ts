@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { buildRelease } from "../releases/programs.ts";
-import { skipWithout as skipWithoutRelease } from "../releases/releases.ts";
+import { RELEASE_0_7_1, skipWithout as skipWithoutRelease } from "../releases/releases.ts";
 import { keelson as keelsonOf } from "../releases/stored.ts";
 import { clientOf, read, wipe } from "../support/cluster/auto-cluster.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
@@ -12,9 +12,6 @@ import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { runKeelson } from "../support/run-program.ts";
 import { skipWithout } from "../support/system-programs.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-
-/** The last release whose backups have no history ID. */
-const RELEASE = "51d50347";
 
 async function keelson(...words: readonly string[]): Promise<string> {
   const { status, stdout, stderr } = await runKeelson(words);
@@ -135,9 +132,9 @@ for (const product of ["keelson", "etcd"] as const)
   });
 
 test("backups from before an upgrade don't block a restore, and the earlier release restores a new one", {
-  skip: skipWithoutRelease(RELEASE),
+  skip: skipWithoutRelease(RELEASE_0_7_1),
 }, async () => {
-  const checkout = await buildRelease(RELEASE);
+  const checkout = await buildRelease(RELEASE_0_7_1);
   await using cluster = await Cluster.start({ product: "keelson", checkout });
   const member = cluster.member(0);
   const backups = new Backups();

@@ -1,7 +1,7 @@
 // A majority loses or rolls back its disks. The member with the only copy of the data must keep it.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { checkOut, LAST_RELEASE, skipWithout } from "../../releases/releases.ts";
+import { checkOut, RELEASE_0_7_1, skipWithout } from "../../releases/releases.ts";
 import {
   addMember,
   hasConflictMetric,
@@ -123,9 +123,9 @@ describe("two histories", { concurrency: 2 }, () => {
     assert.equal(await read(c, "precious"), "1");
   });
 
-  const skip = skipWithout(LAST_RELEASE);
-  test("the last release stores the history ID, passes it on, and keeps it during a rollback", { skip }, async () => {
-    const old = checkOut(LAST_RELEASE);
+  const skip = skipWithout(RELEASE_0_7_1);
+  test("release 0.7.1 stores the history ID, passes it on, and keeps it during a rollback", { skip }, async () => {
+    const old = checkOut(RELEASE_0_7_1);
     const flags = [...THREE.flags, "--first-election-wait=0"];
     await using cluster = await Cluster.start({ ...THREE, flags, checkout: old });
     const [a, b, c] = membersOfThree(cluster);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { NEWEST_VERSION } from "../../../src/db/replica/index.ts";
-import { checkOut, LAST_RELEASE, skipWithout } from "../../releases/releases.ts";
+import { checkOut, RELEASE_0_7_1, skipWithout } from "../../releases/releases.ts";
 import { post } from "../../releases/stored.ts";
 import { clientOf, read, write } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -77,10 +77,10 @@ test("a member that is upgraded directly from 0.5.0 says what to do, and can ret
   await assertSameData(cluster.members, ["before", "meanwhile"]);
 });
 
-test("a cluster of 0.5.0 upgrades one member at a time through the last release", { skip }, async () => {
+test("a cluster of 0.5.0 upgrades one member at a time through 0.7.1", { skip }, async () => {
   await using cluster = await Cluster.start({ product: "keelson", size: 3, checkout: checkOut(RELEASE_0_5_0) });
   const keys: string[] = [];
-  for (const checkout of [checkOut(LAST_RELEASE), undefined]) {
+  for (const checkout of [checkOut(RELEASE_0_7_1), undefined]) {
     for (const member of cluster.members) {
       await switchTo(member, checkout);
       await member.ready();
@@ -92,10 +92,10 @@ test("a cluster of 0.5.0 upgrades one member at a time through the last release"
   await assertSameData(cluster.members, keys);
 });
 
-test("beside members of 0.5.0 and the last release, a member waits until it leads", { skip }, async () => {
+test("beside members of 0.5.0 and 0.7.1, a member waits until it leads", { skip }, async () => {
   await using cluster = await Cluster.start({ product: "keelson", size: 3, checkout: checkOut(RELEASE_0_5_0) });
   const [oldest, middle, newest] = [cluster.member(0), cluster.member(1), cluster.member(2)];
-  await switchTo(middle, checkOut(LAST_RELEASE));
+  await switchTo(middle, checkOut(RELEASE_0_7_1));
   await middle.ready();
   await makeLeader(cluster, oldest);
   await switchTo(newest);
@@ -122,7 +122,7 @@ test("beside members of 0.5.0 and the last release, a member waits until it lead
 
 test("if a member has never started, an upgraded follower waits until the leader is upgraded", { skip }, async () => {
   // Three of the four running members keep the quorum, so the follower's restart causes no election.
-  await using cluster = await Cluster.create({ product: "keelson", size: 5, checkout: checkOut(LAST_RELEASE) });
+  await using cluster = await Cluster.create({ product: "keelson", size: 5, checkout: checkOut(RELEASE_0_7_1) });
   const running = cluster.members.slice(0, 4);
   const [leader, follower] = [cluster.member(0), cluster.member(1)];
   await cluster.startMembers(running);

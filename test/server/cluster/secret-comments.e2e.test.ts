@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
-import { checkOut, LAST_RELEASE, skipWithout } from "../../releases/releases.ts";
+import { checkOut, RELEASE_0_7_1, skipWithout } from "../../releases/releases.ts";
 import { clientOf, read, write } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
@@ -41,11 +41,11 @@ test("after a rotation, a member with the old secret and the same comment is rej
 });
 
 test("a cluster whose secret files have a comment upgrades one member at a time, and rolls back", {
-  skip: skipWithout(LAST_RELEASE),
+  skip: skipWithout(RELEASE_0_7_1),
 }, async () => {
   // A quorum of two needs both members, so each write shows that they accept each other.
   await using cluster = await createCluster(2);
-  const old = checkOut(LAST_RELEASE);
+  const old = checkOut(RELEASE_0_7_1);
   for (const member of cluster.members) member.checkout = old;
   await cluster.startMembers();
   for (const checkout of [undefined, old]) {
