@@ -169,8 +169,8 @@ class ClientApi {
   }
 
   /** See ApiServer.close. */
-  close(options: { readonly graceMs: number }): Promise<void> {
-    return this.#server.close(options);
+  close(): Promise<void> {
+    return this.#server.close();
   }
 
   #endpoints(ui: EndpointOptions["ui"]): EndpointOptions {

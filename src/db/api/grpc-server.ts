@@ -44,6 +44,8 @@ export interface ServedConnection {
 }
 
 const HANDSHAKE_MS_MAX = 10_000;
+/** How long calls in flight may take when the member stops. */
+const DRAIN_MS = 500;
 
 export class GrpcServer {
   protected readonly http2: Http2Options;
@@ -128,7 +130,7 @@ export class GrpcServer {
   }
 
   /** Accepts no new calls, and closes the connections that are still open after `graceMs`. Leaves no timer behind. */
-  async close({ graceMs = 1000 }: { readonly graceMs?: number } = {}): Promise<void> {
+  async close({ graceMs = DRAIN_MS }: { readonly graceMs?: number } = {}): Promise<void> {
     for (const connection of this.connections) connection.close();
     const deadline = this.http2.host.clock.after(graceMs, () => {
       for (const socket of this.sockets) socket.destroy();

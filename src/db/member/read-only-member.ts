@@ -59,7 +59,7 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
     exited: never,
     failed: never,
     async stop() {
-      await api.close({ graceMs: 0 });
+      await api.close();
       member.stop();
     },
   };

@@ -199,7 +199,7 @@ export class VirtualServer {
           this.#member = { replicated: served, peers, sinceMs: incarnation.now(), isReady: false };
           api?.serve(served);
         },
-        close: async (options) => await api?.close(options),
+        close: async () => await api?.close(),
       },
       log: this.#log,
       observer: {
