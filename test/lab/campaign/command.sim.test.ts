@@ -154,7 +154,7 @@ test("simulate --system members runs a batch of seeds and replays one of them", 
   const { status, stdout } = simulate(...words, "--seeds", "1..2", "--report", "members.json");
   assert.equal(status, 0, stdout);
   assert.match(stdout, /^seeds 1\.\.2: 2 runs, none failed/);
-  assert.match(stdout, /operation acknowledged/);
+  assert.match(stdout, /operations completed/);
   const { job, totals } = reportIn("members.json");
   assert.deepEqual(job, { kind: "members", twice: false, replicas: 3 });
   const one = simulate(...words, "--seed", "2", "--twice", "--trace", "members.jsonl");
