@@ -91,16 +91,22 @@ export async function lockOnce(actor: Actor): Promise<void> {
   }
 }
 
+/** If the lock is lost during the task's last step, the task returns without noticing, and `elect` must reject. */
 async function contendWithElect(actor: Actor): Promise<void> {
   const { stage, app, client } = actor;
+  let hasOutlastedLock = false;
   const task = async ({ signal, revision }: Turn): Promise<void> => {
     for (let left = 3; left > 0 && stage.phase === "faults"; left--) {
       signal.throwIfAborted();
       stage.evidence.fences.push({ series: LOCK_NAME, app: app.name, fence: revision, at: stage.run.nowMs });
       await sleepBetweenSteps(actor);
     }
+    hasOutlastedLock = signal.aborted;
   };
-  await stage.tryCall(client.elect(LOCK_NAME, task, { ttlSeconds: randomTtl(actor) }));
+  await client.elect(LOCK_NAME, task, { ttlSeconds: randomTtl(actor) }).then(
+    () => stage.expectEqual("whether elect resolved after its lock was lost", hasOutlastedLock, false),
+    (error) => (hasOutlastedLock ? stage.noteError(error, "failed-precondition") : stage.noteError(error)),
+  );
 }
 
 async function contend(actor: Actor): Promise<void> {
