@@ -19,6 +19,7 @@ import {
   currentPrincipal,
   INVALID_TOKEN,
   identify,
+  tokenOf,
   usesCertificate,
 } from "./caller.ts";
 
@@ -108,10 +109,14 @@ function withRequirement(method: BoundMethod, requirement: AuthRequirement, opti
   switch (method.kind) {
     case "unary": {
       // Fast path: if there are no users, the handler runs synchronously.
-      const handle: typeof method.handle = (request, call) =>
+      const attempt: typeof method.handle = (request, call) =>
         canSkipCheck()
           ? method.handle(request, call)
           : authorize(call, requirement, options).then(() => method.handle(request, call));
+      const handle: typeof method.handle = (request, call) =>
+        member.auth.isEnabled || tokenOf(call) === undefined
+          ? attempt(request, call)
+          : repeatOnceEnabled(member, () => attempt(request, call));
       return { ...method, handle };
     }
     case "server_stream": {
@@ -128,6 +133,20 @@ function withRequirement(method: BoundMethod, requirement: AuthRequirement, opti
       };
       return { ...method, handle };
     }
+  }
+}
+
+/**
+ * Runs a call that has a token while authentication is disabled on this member. If the member merely lags behind
+ * `auth enable`, it cannot verify the token yet, so the call is denied, without effect, and must be repeated. Catching
+ * up first would delay every call of a client that keeps its token after `auth disable`.
+ */
+async function repeatOnceEnabled<Result>(member: Member, attempt: () => Result | Promise<Result>): Promise<Result> {
+  try {
+    return await attempt();
+  } catch (error) {
+    if (member.auth.isEnabled && isDenial(error)) return attempt();
+    throw error;
   }
 }
 

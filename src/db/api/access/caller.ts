@@ -51,7 +51,7 @@ export function usesCertificate(caller: Caller): boolean {
   return tokenOf(caller) === undefined && caller.certificateUser?.() !== undefined;
 }
 
-function tokenOf(caller: Caller): string | undefined {
+export function tokenOf(caller: Caller): string | undefined {
   return (caller.metadata("token") ?? caller.metadata("authorization"))?.replace(/^Bearer /i, "");
 }
 
