@@ -1,6 +1,6 @@
 // Tests calls with a token on a follower that has not applied `auth enable` yet, and therefore lacks the token key.
 import assert from "node:assert/strict";
-import { Auth, KV } from "../../../src/protocol/etcd/proto/index.ts";
+import { Auth, KV, Lock } from "../../../src/protocol/etcd/proto/index.ts";
 import { type Stage, testOnStage } from "../../client/virtual-time/stage.ts";
 import { bytes } from "./text.ts";
 
@@ -53,3 +53,22 @@ for (const lagsBehind of ["the first user", "enabling"] as const) {
     THREE_MEMBERS,
   );
 }
+
+testOnStage(
+  "a lagging follower repeats neither a cancelled write nor a lock",
+  async (stage) => {
+    const { token, connection } = await enableDuringLag(stage, "enabling");
+    const metadata = { token };
+    const signal = AbortSignal.timeout(100);
+    await Promise.all([
+      assert.rejects(connection.unary(KV.method.put, { key: bytes("new") }, { kind: "write", metadata, signal })),
+      assert.rejects(connection.unary(Lock.method.lock, { name: bytes("lock") }, { kind: "write", metadata }), {
+        code: "unauthenticated",
+      }),
+    ]);
+    await stage.run.sleep(LAG_MS);
+    const { count } = await connection.unary(KV.method.range, { key: bytes("new") }, { kind: "read", metadata });
+    assert.equal(count, 0n);
+  },
+  THREE_MEMBERS,
+);

@@ -5,7 +5,7 @@
 // calls `requirePermission` or `requireAuth` in the same event loop iteration as the read.
 
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
-import { Health } from "../../../protocol/etcd/proto/index.ts";
+import { Election, Health, Lock } from "../../../protocol/etcd/proto/index.ts";
 import type { Access, AuthRefusal, Principal } from "../../auth/index.ts";
 import { clientProfileOf } from "../client-profile.ts";
 import { tooManyFieldsError } from "../field-limit.ts";
@@ -113,10 +113,13 @@ function withRequirement(method: BoundMethod, requirement: AuthRequirement, opti
         canSkipCheck()
           ? method.handle(request, call)
           : authorize(call, requirement, options).then(() => method.handle(request, call));
+      // A lock or a campaign can be denied after it has joined the queue, and would then wait for its own key.
+      if (method.service === Lock.typeName || method.service === Election.typeName)
+        return { ...method, handle: attempt };
       const handle: typeof method.handle = (request, call) =>
         member.auth.isEnabled || tokenOf(call) === undefined
           ? attempt(request, call)
-          : repeatOnceEnabled(member, () => attempt(request, call));
+          : repeatOnceEnabled(member, call, () => attempt(request, call));
       return { ...method, handle };
     }
     case "server_stream": {
@@ -141,12 +144,16 @@ function withRequirement(method: BoundMethod, requirement: AuthRequirement, opti
  * `auth enable`, it cannot verify the token yet, so the call is denied, without effect, and must be repeated. Catching
  * up first would delay every call of a client that keeps its token after `auth disable`.
  */
-async function repeatOnceEnabled<Result>(member: Member, attempt: () => Result | Promise<Result>): Promise<Result> {
+async function repeatOnceEnabled<Result>(
+  member: Member,
+  call: Call,
+  attempt: () => Result | Promise<Result>,
+): Promise<Result> {
   try {
     return await attempt();
   } catch (error) {
-    if (member.auth.isEnabled && isDenial(error)) return attempt();
-    throw error;
+    if (!member.auth.isEnabled || !isDenial(error)) throw error;
+    return unlessCancelled(call, Promise.resolve()).then(attempt);
   }
 }
 
