@@ -60,5 +60,8 @@ export async function runDuty<T>(
 
 /** Whether the signal was passed to `AbortSignal.any`, which adds no listener. Node has no public way to tell. */
 function hasDependents(signal: AbortSignal): boolean {
-  return Object.getOwnPropertySymbols(signal).some(({ description }) => description === "kDependantSignals");
+  const dependents = Object.getOwnPropertySymbols(signal).find(
+    ({ description }) => description === "kDependantSignals",
+  );
+  return dependents !== undefined && Reflect.get(signal, dependents) !== undefined;
 }
