@@ -1,4 +1,4 @@
-# Starts a program under Node 24 or newer. Sourced by bin/keelson and 3700kvstore, which set $root to the directory of the package.
+# Starts a program under Node 26 or newer. Sourced by bin/keelson and 3700kvstore, which set $root to the directory of the package.
 
 # run_with_node NAME BUNDLE SOURCE ARGUMENT...: runs the program NAME from BUNDLE.mjs. A clone whose bundle is stale runs src/SOURCE.ts instead.
 # `exec` leaves no process in between, so a signal to this process reaches the program.
@@ -38,7 +38,7 @@ find_cache() {
 # `node`, and contains the path of the binary that ran. A version manager's shim differs from that binary and may start
 # another version next time, so a shim is always checked again.
 recall_node() {
-  note=$cache/node-24
+  note=$cache/node-26
   on_path=$(command -v node)
   if [ -r "$note" ] && [ -n "$on_path" ] && [ ! "$note" -nt "$on_path" ] && [ ! "$note" -ot "$on_path" ]; then
     read -r node <"$note"
@@ -60,10 +60,10 @@ find_node() {
     version=$(NODE_OPTIONS= "$node" --version 2>/dev/null) || continue
     major=${version#v}
     major=${major%%.*}
-    [ "$major" -ge 24 ] 2>/dev/null && return 0
+    [ "$major" -ge 26 ] 2>/dev/null && return 0
     found=$version
   done
-  if [ -d "$root/src" ]; then advice="install Node 24, or run 'npm run setup' in $(cd "$root" && pwd)"; else advice="install Node 24"; fi
-  echo "$name: needs Node 24 or newer, but the node on PATH is $found: $advice" >&2
+  if [ -d "$root/src" ]; then advice="install Node 26, or run 'npm run setup' in $(cd "$root" && pwd)"; else advice="install Node 26"; fi
+  echo "$name: needs Node 26 or newer, but the node on PATH is $found: $advice" >&2
   exit 1
 }

@@ -31,8 +31,8 @@ const OBJECTS: Readonly<Record<string, string>> = {
 };
 
 const COMPILER_OPTIONS: ts.CompilerOptions = {
-  target: ts.ScriptTarget.ES2024,
-  lib: ["lib.es2024.d.ts"],
+  target: ts.ScriptTarget.ES2025,
+  lib: ["lib.es2025.d.ts"],
   module: ts.ModuleKind.NodeNext,
   moduleResolution: ts.ModuleResolutionKind.NodeNext,
   allowImportingTsExtensions: true,

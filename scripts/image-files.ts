@@ -27,7 +27,7 @@ const NATIVE_PACKAGES = ["lmdb", "@node-rs/bcrypt", "node-unix-socket"];
 /** Matches a dependency's runtime files and license. C sources, types and other platforms' binaries are omitted. */
 const DEPENDENCY_FILE = /\.(js|cjs|mjs|json)$|^(licen[cs]e|notice|copying|copyright)/i;
 /** The Debian packages of the shared libraries. */
-const SYSTEM_PACKAGES = ["libc6", "libgcc-s1", "libstdc++6"];
+const SYSTEM_PACKAGES = ["libatomic1", "libc6", "libgcc-s1", "libstdc++6"];
 
 const [directory] = process.argv.slice(2);
 if (directory === undefined) throw new Error("usage: image-files.ts DIRECTORY");

@@ -1,5 +1,5 @@
 // Runs `npm ci` for the setup scripts.
-// Plain JavaScript for Node 18: it runs before Node 24 is installed.
+// Plain JavaScript for Node 18: it runs before Node 26 is installed.
 import { spawnSync } from "node:child_process";
 
 /**

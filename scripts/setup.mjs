@@ -1,6 +1,6 @@
-// Prepares a clone: installs the locked packages and Node 24, and bundles the programs. It skips each step whose result
+// Prepares a clone: installs the locked packages and Node 26, and bundles the programs. It skips each step whose result
 // is up to date, so `npm start` and `npm test` always run it first.
-// Plain JavaScript for Node 18: it runs before Node 24 is installed.
+// Plain JavaScript for Node 18: it runs before Node 26 is installed.
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";

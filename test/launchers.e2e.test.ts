@@ -95,7 +95,7 @@ for (const found of ["v20.1.0", "none"]) {
     assert.match(
       stderr,
       new RegExp(
-        `^3700kvstore: needs Node 24 or newer, .* ${found}: install Node 24, or run 'npm run setup' in .*\\n$`,
+        `^3700kvstore: needs Node 26 or newer, .* ${found}: install Node 26, or run 'npm run setup' in .*\\n$`,
       ),
     );
   });

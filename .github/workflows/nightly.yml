@@ -15,7 +15,7 @@ jobs:
     timeout-minutes: 150
     container:
       # .ci/install needs Debian. The tests create namespaces and mounts, and leave orphans for an init process to reap.
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5

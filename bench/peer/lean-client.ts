@@ -64,7 +64,7 @@ export class LeanClient {
     this.#output.frame(FRAME.settings, { flags: 0, stream: 0 }, settings);
     this.#output.frame(FRAME.windowUpdate, { flags: 0, stream: 0 }, uint32(WINDOW_BYTES));
     this.#write();
-    socket.on("data", (bytes) => this.#receive(bytes));
+    socket.on("data", (bytes: Buffer) => this.#receive(bytes));
     socket.on("error", () => undefined);
     socket.on("close", () => this.#lost());
   }

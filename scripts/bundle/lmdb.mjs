@@ -34,7 +34,7 @@ export async function bundleLmdb(programs, { root }) {
     bundle: true,
     format: "cjs",
     platform: "node",
-    target: "node24",
+    target: "node26",
     // The store has its own encoding, so msgpackr needs no native code.
     define: { "process.env.MSGPACKR_NATIVE_ACCELERATION_DISABLED": "'true'" },
     external: ["msgpackr-extract", "bun:ffi"],

@@ -26,8 +26,8 @@ const OPTIONS = {
   splitting: true,
   format: "esm",
   platform: "node",
-  target: "node24",
-  // Node 24 has `using`, and esbuild's translation of it is faulty (refuse-using.mjs).
+  target: "node26",
+  // Node 26 has `using`, and esbuild's translation of it is faulty (refuse-using.mjs).
   supported: { using: true },
   legalComments: "none",
   metafile: true,

@@ -1,7 +1,7 @@
-// Checks the Node.js version. Without this check, calls on an older version would fail with the misleading error "no
-// connection in time".
+// Checks the Node.js version. Without this check, calls on an older version could fail with a misleading error, such as
+// "no connection in time".
 
-const MAJOR_MIN = 24;
+const MAJOR_MIN = 26;
 
 /** Throws if `version` is older than the minimum supported version. npm only warns about an unsupported version. */
 export function requireNode(version: string): void {

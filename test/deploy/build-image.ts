@@ -28,7 +28,7 @@ const SYSTEM_FILES = [
   "/etc/{os-release,debian_version}",
   "/usr/lib/*/librt.so.1",
   "/usr/share/common-licenses/*",
-  "/usr/share/doc/{libc6,libgcc-s1,libstdc++6}/copyright",
+  "/usr/share/doc/{libatomic1,libc6,libgcc-s1,libstdc++6}/copyright",
   "/var/lib/dpkg/status",
 ];
 

@@ -1,4 +1,4 @@
-// The installed package under process managers, Yarn, TypeScript's CommonJS mode, Node 24.0, Bun and Deno. See
+// The installed package under process managers, Yarn, TypeScript's CommonJS mode, Node 26.0, Bun and Deno. See
 // installed.ts.
 import assert from "node:assert/strict";
 import { appendFileSync, copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -100,7 +100,7 @@ export function testToolchains(tarball: string, installed: () => Promise<void>):
   test("the embedded smoke test passes on the oldest supported version of Node", linux, async () => {
     const prefix = folder(workshop, "oldest-node", {});
     const name = `node-linux-${process.arch}`;
-    const words = ["install", `--prefix=${prefix}`, "--no-audit", "--no-fund", "--prefer-offline", `${name}@24.0.0`];
+    const words = ["install", `--prefix=${prefix}`, "--no-audit", "--no-fund", "--prefer-offline", `${name}@26.0.0`];
     const { status, stderr } = await runProgram("npm", words, { env, inheritsEnv: false });
     assert.equal(status, 0, stderr);
     await tour(path.join(prefix, "node_modules", name, "bin", "node"), [], folder(project, "oldest-node", {}));

@@ -76,7 +76,7 @@ for (const { download, cause } of FAILURES) {
     const { status, stderr } = setup(download, previousNode);
     assert.equal(status, 1, stderr);
     assert.match(stderr, cause);
-    assert.match(stderr, /Install Node 24 or newer/);
+    assert.match(stderr, /Install Node 26 or newer/);
     assert.equal(existsSync(installed(".keelson-setup")), false);
 
     assert.equal(setup("works").status, 0);

@@ -57,7 +57,7 @@ const WORK: Record<string, () => Promise<unknown>> = {
     await failureOf(promisify(fs.stat)(missing)),
     await failureOf(buffer(fs.createReadStream(missing))),
     await failureOf(readFile(file, { signal: AbortSignal.abort() })),
-    assert.throws(() => fs.readFile(file, "none" as "utf8", assert.fail), TypeError),
+    assert.throws(() => fs.readFile(file, "none" as "utf8", () => assert.fail("called")), TypeError),
   ],
   "key derivation": async () => [
     await promisify(nodeCrypto.scrypt)("password", "salt", 8),

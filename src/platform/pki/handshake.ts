@@ -5,7 +5,7 @@ import { CertificateError } from "./certificate-error.ts";
 import type { PeerCertificates } from "./verify.ts";
 
 /**
- * Returns the certificates that the peer presented. Call it only once, after the handshake: Node 24 removes the
+ * Returns the certificates that the peer presented. Call it only once, after the handshake: Node 26.0 removes the
  * certificates from the connection when it returns them. Throws CertificateError if there is no certificate, or if one
  * is malformed.
  */

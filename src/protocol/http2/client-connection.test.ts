@@ -78,7 +78,7 @@ async function nodeServer(serve: Serve, settings: http2.Settings = {}) {
   const server = http2.createServer({ settings });
   const sessions = new Set<http2.ServerHttp2Session>();
   server.on("session", (session) => sessions.add(session));
-  server.on("stream", (stream, headers) => {
+  server.on("stream", (stream: http2.ServerHttp2Stream, headers) => {
     stream.on("error", () => undefined);
     serve(stream, String(headers[":path"]));
   });

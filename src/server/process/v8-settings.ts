@@ -26,14 +26,14 @@ const EARLY_OPTIMIZATION = {
     // 50 MiB would pile up, which malloc then keeps.
     "--no-maglev-destroy-on-background",
   ],
-  v8: /^1[34]\./,
+  v8: "14.",
 };
 
 /**
  * Without this flag, V8 collects its whole heap after every 64 MiB of buffers, which makes large values expensive. With
  * it, dead buffers stay longer, which a small container can't afford. Other versions of V8 may not know it.
  */
-const LARGE_VALUES = { flag: "--external-memory-accounted-in-global-limit", v8: "13.", memoryBytesMin: 2 * 1024 ** 3 };
+const LARGE_VALUES = { flag: "--external-memory-accounted-in-global-limit", v8: "14.", memoryBytesMin: 2 * 1024 ** 3 };
 /** By default, a dead buffer counts as used memory until the next collection, which would mislead collect-buffers.ts. */
 const FREE_BUFFERS_AT_ONCE = "--no-concurrent-array-buffer-sweeping";
 
@@ -43,7 +43,7 @@ const FREE_BUFFERS_AT_ONCE = "--no-concurrent-array-buffer-sweeping";
  */
 export function configureV8(): void {
   for (const flag of FLAGS) setFlagsFromString(flag);
-  if (EARLY_OPTIMIZATION.v8.test(process.versions.v8))
+  if (process.versions.v8.startsWith(EARLY_OPTIMIZATION.v8))
     for (const flag of EARLY_OPTIMIZATION.flags) setFlagsFromString(flag);
   if (!canKeepDeadBuffers()) setFlagsFromString(FREE_BUFFERS_AT_ONCE);
   else if (process.versions.v8.startsWith(LARGE_VALUES.v8)) setFlagsFromString(LARGE_VALUES.flag);

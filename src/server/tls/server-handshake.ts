@@ -1,8 +1,7 @@
 // The server's half of a TLS handshake, up to the point where the caller's certificate can be verified.
 //
 // `tls.Server` can't be used for this. It closes the connection if OpenSSL refuses the certificate, before the caller's
-// address can be read. It ignores `allowPartialTrustChain`, and on Node 24 it discards the intermediate CAs that the
-// caller sent.
+// address can be read. It also ignores `allowPartialTrustChain`.
 import type net from "node:net";
 import { type SecureContext, TLSSocket } from "node:tls";
 

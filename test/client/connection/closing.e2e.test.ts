@@ -18,7 +18,7 @@ async function mute() {
   const { promise: ended, resolve } = Promise.withResolvers<void>();
   const server = net.createServer((socket) => {
     socket.write(SETTINGS);
-    socket.on("data", (bytes) => received.push(bytes));
+    socket.on("data", (bytes: Buffer) => received.push(bytes));
     socket.on("error", () => undefined);
     socket.on("close", () => resolve());
   });

@@ -24,7 +24,7 @@ class NodeMember implements AsyncDisposable {
     const member = new NodeMember();
     const server = member.#server;
     server.on("session", () => (member.sessions += 1));
-    server.on("stream", (stream) => {
+    server.on("stream", (stream: http2.ServerHttp2Stream) => {
       stream.on("error", () => undefined);
       if (options.isRefused?.() === true) return stream.close(http2.constants.NGHTTP2_REFUSED_STREAM);
       const chunks: Buffer[] = [];

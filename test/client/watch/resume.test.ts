@@ -39,7 +39,7 @@ async function revisions(watcher: Watcher, count: number): Promise<readonly (rea
 test("an undecodable watch response fails the watch without crashing the process", async (t) => {
   const server = http2.createServer();
   t.after(() => server.close());
-  server.on("stream", (stream) => {
+  server.on("stream", (stream: http2.ServerHttp2Stream) => {
     stream.respond({ "content-type": "application/grpc" });
     stream.write(Buffer.from("\0\0\0\0\x03abc", "latin1"));
   });

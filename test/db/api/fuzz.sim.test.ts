@@ -197,7 +197,7 @@ async function recordedCall(): Promise<Uint8Array> {
   const [host, port] = served.address.split(":");
   const proxy = net.createServer((socket) => {
     const upstream = net.connect(Number(port), host);
-    socket.on("data", (piece) => pieces.push(piece));
+    socket.on("data", (piece: Buffer) => pieces.push(piece));
     socket.pipe(upstream).pipe(socket);
     for (const one of [socket, upstream]) one.on("error", () => undefined);
   });

@@ -71,7 +71,7 @@ test(`a chunked range is consistent despite writes and compactions between chunk
       for (const _ of reading.prepare(new StepBudget(1))) disturb();
       const kvs: StoredKeyValue[] = [];
       while (!reading.isDone) {
-        const next = reading.next(chunk);
+        const next: readonly StoredKeyValue[] | Refused = reading.next(chunk);
         assert.ok(!isRefused(next) && next.length <= chunk.keysMax);
         kvs.push(...next);
         seen.chunks++;

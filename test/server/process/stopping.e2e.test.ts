@@ -29,7 +29,7 @@ async function silentPeer(t: TestContext): Promise<SilentPeer> {
   const server = net.createServer({ allowHalfOpen: true }, (socket) => {
     sockets.add(socket);
     socket.on("error", () => undefined);
-    socket.on("data", (bytes) => {
+    socket.on("data", (bytes: Buffer) => {
       reached.resolve();
       if (bytes.indexOf(PREAMBLE) === 0) called.resolve();
     });

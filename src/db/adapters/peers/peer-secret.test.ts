@@ -87,8 +87,8 @@ test("a recorded peer handshake does not contain the secret and cannot be replay
     const onward = net.connect(b.port, LOCALHOST);
     const sent: Buffer[] = [];
     calls.push(sent);
-    socket.on("data", (bytes) => sent.push(bytes)).pipe(onward);
-    onward.on("data", (bytes) => received.push(bytes)).pipe(socket);
+    socket.on("data", (bytes: Buffer) => sent.push(bytes)).pipe(onward);
+    onward.on("data", (bytes: Buffer) => received.push(bytes)).pipe(socket);
     for (const end of [socket, onward]) end.on("error", () => undefined);
     t.after(() => socket.destroy());
   });

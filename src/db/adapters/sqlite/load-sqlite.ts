@@ -1,4 +1,4 @@
-// Loads node:sqlite without the ExperimentalWarning that Node prints before version 24.15.
+// Loads node:sqlite, which a build of Node may omit.
 import type * as Sqlite from "node:sqlite";
 
 /**
@@ -7,14 +7,8 @@ import type * as Sqlite from "node:sqlite";
  * The writer thread runs the source text of this function, so the function must not use other names from this file.
  */
 export function loadSqlite(): typeof Sqlite {
-  const { emitWarning } = process;
-  process.emitWarning = () => undefined;
-  try {
-    const sqlite: typeof Sqlite | undefined = process.getBuiltinModule("node:sqlite");
-    if (sqlite !== undefined) return sqlite;
-  } finally {
-    process.emitWarning = emitWarning;
-  }
+  const sqlite: typeof Sqlite | undefined = process.getBuiltinModule("node:sqlite");
+  if (sqlite !== undefined) return sqlite;
   throw new Error(
     `this build of Node (${process.execPath}) has no node:sqlite; run Keelson with another one, for example from nodejs.org`,
   );

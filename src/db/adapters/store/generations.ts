@@ -1,7 +1,7 @@
 // The database files in an engine's directory. Each is named after its generation and format, such as `1.sqlite`. A
 // defragmentation or a conversion creates the next generation, and only the newest generation is ever opened.
 // Files with other names, such as `1.sqlite.bak`, belong to the operator, and are never deleted.
-import { existsSync, lstatSync, readdirSync, renameSync, rmdirSync, unlinkSync } from "node:fs";
+import { existsSync, lstatSync, readdirSync, renameSync, rmdirSync, rmSync, unlinkSync } from "node:fs";
 import path from "node:path";
 import { isSystemError } from "../../../base/index.ts";
 import { syncNow } from "../directories.ts";
@@ -42,7 +42,7 @@ export function removeOtherGenerations(directory: string, kept: Generation): voi
 /** Deletes an engine's files, and its directory unless that has other files. A symbolic link is not followed. */
 export function removeAllGenerations(directory: string): void {
   const stats = lstatSync(directory);
-  if (stats.isSymbolicLink()) removeFile(directory);
+  if (stats.isSymbolicLink()) unlinkSync(directory);
   if (!stats.isDirectory()) return;
   // The databases go first, so that a crash leaves no database that lacks the rows in its WAL.
   removeOwnFiles(directory, (name) => parseName(name) !== undefined);
@@ -58,7 +58,7 @@ export function removeAllGenerations(directory: string): void {
 
 /** Deletes a database file and its companion file, if they exist. */
 export function removeDatabase(file: string, format: FileFormat): void {
-  for (const each of filesOf(file, format)) removeFile(each);
+  for (const each of filesOf(file, format)) rmSync(each, { force: true });
 }
 
 /** Renames a closed database file. Its companion file moves too, because a new one might not fit on the disk. */
@@ -68,22 +68,11 @@ export function renameDatabase({ from, to }: { readonly from: string; readonly t
   renameSync(from, to);
 }
 
-/**
- * Deletes a file or a symbolic link, if it exists. In early versions of Node 24, `rmSync` examines the link's target:
- * it rejects a link to a directory, and overlooks a dangling link.
- */
-function removeFile(file: string): void {
-  try {
-    unlinkSync(file);
-  } catch (error) {
-    if (!isSystemError(error) || error.code !== "ENOENT") throw error;
-  }
-}
-
 function removeOwnFiles(directory: string, isObsolete: (name: string) => boolean): void {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     const { name } = entry;
-    if (OWN_FILE.test(name) && !entry.isDirectory() && isObsolete(name)) removeFile(path.join(directory, name));
+    if (OWN_FILE.test(name) && !entry.isDirectory() && isObsolete(name))
+      rmSync(path.join(directory, name), { force: true });
   }
 }
 

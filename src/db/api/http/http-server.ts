@@ -26,12 +26,6 @@ export interface HttpServerOptions {
 }
 
 /**
- * Whether Node has `shouldUpgradeCallback`. An older one upgrades every request with an "Upgrade" header, which Java's
- * HTTP client sends by default to ask for HTTP/2.
- */
-const HAS_UPGRADES = isNodeAtLeast(24, 9);
-
-/**
  * Creates an HTTP server that doesn't listen, but receives sockets as "connection" events. An error in `serve` closes
  * the connection. Request bodies have no timeout, because a watch keeps its body open. As in etcd, idle connections
  * have no timeout either, because a client may be about to reuse one.
@@ -61,7 +55,7 @@ export function createHttpServer(
     }
   };
   const server = http.createServer(options, (request, response) => answer(serve, request, response));
-  if (HAS_UPGRADES && upgrades !== undefined)
+  if (upgrades !== undefined)
     server.on("upgrade", (request, socket: Socket, first) => {
       socket.on("error", () => socket.destroy()); // Node has removed its own listener
       if (first.length > 0) socket.unshift(first);
@@ -73,10 +67,7 @@ export function createHttpServer(
   return server;
 }
 
-/**
- * Whether a request has a body. Such a request isn't upgraded: Node 24 would take its body for the new protocol, and
- * Node 26 passes a stream that isn't the socket.
- */
+/** Whether a request has a body. Such a request isn't upgraded, because Node would pass a stream, not the socket. */
 function hasBody({ headers }: http.IncomingMessage): boolean {
   return headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) !== 0;
 }
@@ -94,9 +85,4 @@ function createClosingResponse(request: http.IncomingMessage, socket: Socket): h
     return undefined;
   }
   return response.on("finish", () => socket.end());
-}
-
-function isNodeAtLeast(major: number, minor: number): boolean {
-  const [ownMajor = 0, ownMinor = 0] = process.versions.node.split(".").map(Number);
-  return ownMajor > major || (ownMajor === major && ownMinor >= minor);
 }

@@ -12,7 +12,7 @@ export function replaceRandomness(patches: Patches): void {
     patches.replaceInSimulation(owner, "randomUUID", uuid);
   }
   patches.replaceInSimulation(nodeCrypto, "randomUUID", uuid);
-  // Early releases of Node 24 lack randomUUIDv7.
+  // Early releases of Node 26 lack randomUUIDv7.
   if (nodeCrypto.randomUUIDv7 !== undefined) patches.replaceInSimulation(nodeCrypto, "randomUUIDv7", uuidV7);
   patches.replaceInSimulation(
     nodeCrypto,
