@@ -19,7 +19,7 @@ function unlinkSources(markdown: string): string {
 
 /** Returns the archive with the text of one file changed. Throws if the archive has no such file. */
 function editFile(archive: Buffer, name: string, edit: (text: string) => string): Buffer {
-  for (let start = 0; start < archive.length; ) {
+  for (let start = 0; start < archive.length;) {
     const contentStart = start + BLOCK_BYTES;
     const header = archive.subarray(start, contentStart);
     const size = Number.parseInt(header.toString("ascii", ...SIZE), 8);

@@ -114,7 +114,7 @@ async function readHistory(client: Client, expected: number): Promise<number> {
 
 export async function readPages(client: Client, expected: number): Promise<number> {
   let [from, revision, count] = ["listed/", 0, 0];
-  for (let more = true; more; ) {
+  for (let more = true; more;) {
     const page = await client.get(from, { rangeEnd: "listed0", limit: 500, revision });
     revision ||= page.header.revision;
     count += page.kvs.length;

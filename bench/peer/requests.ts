@@ -69,7 +69,7 @@ export function encodeWatch(key: Uint8Array, rangeEnd: Uint8Array = new Uint8Arr
  */
 export function eventsIn(watchResponse: Uint8Array): number {
   let events = 0;
-  for (let at = 0; at < watchResponse.length; ) {
+  for (let at = 0; at < watchResponse.length;) {
     const tag = watchResponse[at++] ?? 0; // a single byte, because all field numbers are below 16
     let value = 0;
     for (let byte = 128, scale = 1; byte >= 128; scale *= 128) {

@@ -85,7 +85,7 @@ export async function measureWatchLatency(
   const begin = performance.now();
   // Send all puts on one connection, so that the events arrive in call order.
   const [connection] = connections;
-  for (let sent = 0; sent < rate * seconds; ) {
+  for (let sent = 0; sent < rate * seconds;) {
     const due = Math.floor(((performance.now() - begin) / 1000) * rate);
     for (; sent < due; sent++) {
       calledAt.push(performance.now());

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../test/support/seeded-properties.ts";
 import { JSON_DEPTH_MAX, JsonError, parseJsonInput } from "./json.ts";
 
@@ -23,7 +23,7 @@ test("parseJsonInput limits the nesting depth, and ignores brackets in strings",
   assert.equal(parseJsonInput(`"\\"${nested(9000)}"`), `"${nested(9000)}`);
 });
 
-test("parseJsonInput accepts exactly the inputs that JSON.parse accepts", () => {
+test("parseJsonInput accepts exactly the inputs that JSON.parse accepts", async () => {
   const slip = fc.constantFrom("", ...'{}[],:"\\ \n\t\u00a0-+.0eu');
   const property = fc.property(
     fc.json({ stringUnit: "binary" }),
@@ -43,5 +43,5 @@ test("parseJsonInput accepts exactly the inputs that JSON.parse accepts", () => 
       assert.deepEqual(parseJsonInput(text), expected);
     },
   );
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });

@@ -1,7 +1,7 @@
 // Tests that an invalid setting is rejected with a message that gives its name, its value and the allowed range.
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../test/support/seeded-properties.ts";
 import { type RaftConfig, type RaftOptions, raftConfig } from "./config.ts";
 
@@ -35,13 +35,13 @@ function options(name: NumericSetting, value: number): RaftOptions {
   return { id: "1", heartbeatTicks: 1, [name]: value };
 }
 
-test("raftConfig rejects an out-of-range value, and reports the setting, the value and the range", () => {
+test("raftConfig rejects an out-of-range value, and reports the setting, the value and the range", async () => {
   const values = fc.oneof(
     fc.double(),
     fc.integer(),
     fc.constantFrom(0, -1, 0.5, Number.NaN, Number.POSITIVE_INFINITY, Number.MAX_SAFE_INTEGER + 1),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...names), values, (name, value) => {
       const { from, to, whole } = ranges[name];
       const allowed = value >= from && value <= to && (!whole || Number.isInteger(value));

@@ -1,7 +1,7 @@
 // Compares RaftLog with a simple array-based model.
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../test/support/seeded-properties.ts";
 import { type Entry, entryBytes } from "./entry.ts";
 import { RaftLog } from "./log.ts";
@@ -103,8 +103,8 @@ function assertSame(log: RaftLog, model: Model): void {
   }
 }
 
-test("RaftLog matches an array-based model across appends, truncation and compaction", () => {
-  fc.assert(
+test("RaftLog matches an array-based model across appends, truncation and compaction", async () => {
+  await fc.assert(
     fc.property(steps, (list) => {
       const log = new RaftLog({ index: 0, term: 0 });
       const model = new Model();
@@ -117,7 +117,7 @@ test("RaftLog matches an array-based model across appends, truncation and compac
   );
 });
 
-test("RaftLog.slice respects its limits, but returns at least one entry if any is in range", () => {
+test("RaftLog.slice respects its limits, but returns at least one entry if any is in range", async () => {
   const bounds = fc.record({
     count: fc.integer({ min: 0, max: 12 }),
     from: fc.integer({ min: 1, max: 14 }),
@@ -125,7 +125,7 @@ test("RaftLog.slice respects its limits, but returns at least one entry if any i
     entriesMax: fc.integer({ min: 1, max: 5 }),
     bytesMax: fc.integer({ min: 1, max: 120 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(bounds, ({ count, from, to, entriesMax, bytesMax }) => {
       const entries = freshEntries(1, { count, term: 1 });
       const log = new RaftLog({ index: 0, term: 0 }, entries);
@@ -143,14 +143,14 @@ test("RaftLog.slice respects its limits, but returns at least one entry if any i
   );
 });
 
-test("§5.3 log backtracking never skips an index at which the logs agree", () => {
+test("§5.3 log backtracking never skips an index at which the logs agree", async () => {
   // Two logs that agree up to a point, as Log Matching allows: the entries after it have other terms in each.
   const logs = fc.record({
     shared: fc.array(fc.integer({ min: 0, max: 2 }), { maxLength: 6 }),
     mine: fc.array(fc.integer({ min: 0, max: 2 }), { maxLength: 6 }),
     theirs: fc.array(fc.integer({ min: 0, max: 2 }), { maxLength: 6 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(logs, ({ shared, mine, theirs }) => {
       const grow = (start: number[], steps: readonly number[], parity: number) => {
         const terms = [...start];
@@ -179,9 +179,9 @@ test("§5.3 log backtracking never skips an index at which the logs agree", () =
   );
 });
 
-test("§5.4.1 the log with the later last term is more up to date; with equal terms, the longer one", () => {
+test("§5.4.1 the log with the later last term is more up to date; with equal terms, the longer one", async () => {
   const logs = fc.array(fc.integer({ min: 1, max: 4 }), { maxLength: 6 }).map((terms) => terms.sort());
-  fc.assert(
+  await fc.assert(
     fc.property(logs, logs, (mine, theirs) => {
       const log = new RaftLog(
         { index: 0, term: 0 },

@@ -2,7 +2,7 @@
 // overlapping quorums.
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../test/support/seeded-properties.ts";
 import { haveDisjointQuorums } from "../lab/simulator/index.ts";
 import {
@@ -61,8 +61,8 @@ function assertWellFormed({ voters, votersOutgoing, learners, learnersNext }: Me
   );
 }
 
-test("a membership change reaches the requested configuration, with overlapping quorums at every step", () => {
-  fc.assert(
+test("a membership change reaches the requested configuration, with overlapping quorums at every step", async () => {
+  await fc.assert(
     fc.property(settled, changeLists, (current, changes) => {
       const result = changeMembership(current, changes);
       const target = wanted(current, changes);
@@ -84,8 +84,8 @@ test("a membership change reaches the requested configuration, with overlapping 
   );
 });
 
-test("a change of one voter needs no joint configuration", () => {
-  fc.assert(
+test("a change of one voter needs no joint configuration", async () => {
+  await fc.assert(
     fc.property(settled, changeLists, (current, changes) => {
       const result = changeMembership(current, changes);
       if (!result.ok || !isJoint(result.membership)) return;
@@ -120,13 +120,13 @@ test("in a joint configuration, old and new voters vote, and learners are non-vo
 /** A history as a plain list of [index, number]; the number stands for a membership. */
 type Model = { readonly index: number; readonly size: number }[];
 
-test("MembershipHistory returns the membership at every index, through truncation and compaction", () => {
+test("MembershipHistory returns the membership at every index, through truncation and compaction", async () => {
   const steps = fc.array(
     fc.record({ act: fc.constantFrom("append", "truncate", "compact"), by: fc.integer({ min: 1, max: 5 }) }),
     { maxLength: 25 },
   );
   const ofSize = (size: number) => membershipOf(Array.from({ length: size }, (_, at) => `${at}`));
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (list) => {
       const history = new MembershipHistory({ index: 0, membership: ofSize(1) });
       let model: Model = [{ index: 0, size: 1 }];

@@ -27,8 +27,7 @@ export interface MembershipChange {
 
 /** The outcome of computing a change: the configuration to append, or why there is none. */
 export type MembershipChangeResult =
-  | { readonly ok: true; readonly membership: Membership }
-  | { readonly ok: false; readonly reason: string };
+  { readonly ok: true; readonly membership: Membership } | { readonly ok: false; readonly reason: string };
 
 /** A configuration with these voters and learners, and without a change in progress. */
 export function membershipOf(voters: readonly NodeId[], learners: readonly NodeId[] = []): Membership {

@@ -1,7 +1,7 @@
 // Tests follower progress: flow control compared with a simple model, and invariants under any sequence of responses.
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../test/support/seeded-properties.ts";
 import {
   advanceMatch,
@@ -15,7 +15,7 @@ import {
   presumeLost,
 } from "./progress.ts";
 
-test("Inflights tracks the count and size of in-flight messages, and is full at either limit", () => {
+test("Inflights tracks the count and size of in-flight messages, and is full at either limit", async () => {
   const steps = fc.array(
     fc.record({ act: fc.constantFrom("add", "free", "clear"), bytes: fc.nat(100), back: fc.nat(6) }),
     { maxLength: 40 },
@@ -24,7 +24,7 @@ test("Inflights tracks the count and size of in-flight messages, and is full at 
     inflightMessagesMax: fc.integer({ min: 1, max: 6 }),
     inflightBytesMax: fc.integer({ min: 1, max: 300 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, limits, (list, bounds) => {
       const inflights = new Inflights();
       let model: { lastIndex: number; bytes: number }[] = [];
@@ -74,12 +74,12 @@ function assertNothingUnderWay(progress: Progress): void {
   assert.equal(progress.awaitingTicks, undefined);
 }
 
-test("follower progress keeps its invariants for any response sequence, and ignores stale responses", () => {
+test("follower progress keeps its invariants for any response sequence, and ignores stale responses", async () => {
   const steps = fc.array(
     fc.record({ act: fc.constantFrom("send", "match", "probe", "replicate", "snapshot", "hear"), value: fc.nat(20) }),
     { maxLength: 40 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 10 }), steps, (nextIndex, list) => {
       const progress = newProgress(nextIndex);
       for (const { act, value } of list) {

@@ -1,7 +1,7 @@
 // Quorum arithmetic against brute force: every rule is checked by looking at all subsets.
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../test/support/seeded-properties.ts";
 import { isQuorumOf, subsetsOf } from "../lab/simulator/index.ts";
 import type { Membership } from "./membership.ts";
@@ -25,8 +25,8 @@ test("majorityOf returns the smallest size at which any two subsets overlap", ()
   }
 });
 
-test("isQuorum matches a brute-force count for every subset", () => {
-  fc.assert(
+test("isQuorum matches a brute-force count for every subset", async () => {
+  await fc.assert(
     fc.property(memberships, (membership) => {
       for (const subset of subsetsOf(everybody)) {
         const ids = new Set(subset);
@@ -37,9 +37,9 @@ test("isQuorum matches a brute-force count for every subset", () => {
   );
 });
 
-test("quorumValue is the highest value that a quorum has reached", () => {
+test("quorumValue is the highest value that a quorum has reached", async () => {
   const values = fc.array(fc.integer({ min: 0, max: 6 }), { minLength: 7, maxLength: 7 });
-  fc.assert(
+  await fc.assert(
     fc.property(memberships, values, (membership, reached) => {
       const valueOfId = (id: string) => reached[everybody.indexOf(id)] ?? 0;
       const reachedByQuorum = [0, 1, 2, 3, 4, 5, 6].filter((value) => {
@@ -51,9 +51,9 @@ test("quorumValue is the highest value that a quorum has reached", () => {
   );
 });
 
-test("an election is won by a quorum, and lost when no quorum is possible any more", () => {
+test("an election is won by a quorum, and lost when no quorum is possible any more", async () => {
   const answers = fc.array(fc.constantFrom(true, false, undefined), { minLength: 7, maxLength: 7 });
-  fc.assert(
+  await fc.assert(
     fc.property(memberships, answers, (membership, given) => {
       const votes = new Map<string, boolean>();
       for (const [at, id] of everybody.entries()) {
@@ -69,9 +69,9 @@ test("an election is won by a quorum, and lost when no quorum is possible any mo
   );
 });
 
-test("completeQuorum picks candidates in order, and only as many as a quorum needs", () => {
+test("completeQuorum picks candidates in order, and only as many as a quorum needs", async () => {
   const candidateLists = fc.tuple(someIds, fc.array(fc.constantFrom(...everybody), { maxLength: 9 }));
-  fc.assert(
+  await fc.assert(
     fc.property(memberships, candidateLists, (membership, [covered, candidates]) => {
       const chosen = completeQuorum(membership, new Set(covered), candidates);
       const order = [...new Set(candidates)].filter((id) => chosen.includes(id));

@@ -79,7 +79,7 @@ export const REQUEST = block(...GET);
 /** The frames in `bytes`. */
 export function framesOf(bytes: Buffer): readonly ReceivedFrame[] {
   const frames: ReceivedFrame[] = [];
-  for (let at = 0; at + 9 <= bytes.length; ) {
+  for (let at = 0; at + 9 <= bytes.length;) {
     const end = at + 9 + bytes.readUIntBE(at, 3);
     const [type = 0, flags = 0] = bytes.subarray(at + 3);
     frames.push({ type, flags, stream: bytes.readUInt32BE(at + 5), payload: bytes.subarray(at + 9, end) });

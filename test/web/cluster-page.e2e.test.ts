@@ -332,7 +332,7 @@ async function pressUntilApplied(page: Page, button: string): Promise<boolean> {
   const dialog = page.getByRole("dialog");
   // The dialog also closes without a response when its member is removed.
   const closed = dialog.waitFor({ state: "detached", timeout: 0 }).catch(() => undefined);
-  for (const deadline = Date.now() + RETRY_MS_MAX; ; ) {
+  for (const deadline = Date.now() + RETRY_MS_MAX; ;) {
     const answered = Promise.all([
       page.waitForResponse(/\/v3\/(cluster|maintenance)\//),
       dialog.getByRole("button", { name: button, exact: true }).click(),
@@ -390,7 +390,7 @@ async function leaderSince(page: Page, term: number): Promise<{ readonly name: s
 async function handOver(page: Page, name: string): Promise<void> {
   const member = page.locator(".members tbody").getByRole("button", { name });
   const option = page.getByRole("radio", { name: /Transfer leadership/ });
-  for (let leader = await leaderSince(page, 0); leader.name !== name; ) {
+  for (let leader = await leaderSince(page, 0); leader.name !== name;) {
     await member.click();
     await page.getByRole("dialog").waitFor();
     await option

@@ -71,7 +71,7 @@ function hexEscape(byte: number): string {
 
 function decodeEscapes(text: string): Uint8Array | undefined {
   const parts: Uint8Array[] = [];
-  for (let rest = text; rest !== ""; ) {
+  for (let rest = text; rest !== "";) {
     const [plain] = /^[^\\]+/.exec(rest) ?? [""];
     if (plain !== "") {
       parts.push(Buffer.from(plain));

@@ -28,7 +28,7 @@ export function trimWhitespace(line: string): string {
  */
 export function splitWords(line: string): readonly Word[] {
   const words: Word[] = [];
-  for (let rest = trimWhitespace(line); rest !== "" && !isComment(rest, words); ) {
+  for (let rest = trimWhitespace(line); rest !== "" && !isComment(rest, words);) {
     const next = firstWord(rest);
     words.push({ latin1: Buffer.from(next.bytes).toString("latin1"), isAmbiguous: next.isAmbiguous ?? false });
     if (UNQUOTED.test(next.rest) && !next.rest.startsWith("# "))

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import type { TraceEvent } from "../../lab/trace/index.ts";
 import { formatLogLine, type LogLine, logEventOf, parseLogLine, RunLogWriter } from "./index.ts";
@@ -29,7 +29,7 @@ test("formatLogLine prints time, replica, role and source in fixed columns", () 
   );
 });
 
-test("log lines round-trip through format and parse, except for control characters", () => {
+test("log lines round-trip through format and parse, except for control characters", async () => {
   const line: fc.Arbitrary<LogLine> = fc.record({
     at: fc.integer({ min: 0, max: 10 ** 9 }).map((micros) => micros / 1000),
     replica: fc.constantFrom("0000", "00A1", undefined),
@@ -37,7 +37,7 @@ test("log lines round-trip through format and parse, except for control characte
     source: fc.constantFrom("out" as const, "err" as const, "run" as const),
     text: fc.string({ unit: "binary" }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(line, (written) => {
       const text = formatLogLine(written);
       assert.ok(!/[^\P{Cc}\t]|[\u2028\u2029\u202e]/u.test(text));
@@ -55,8 +55,8 @@ test("parseLogLine rejects malformed lines", () => {
   }
 });
 
-test("LineSplitter reassembles lines across arbitrary chunk boundaries", () => {
-  fc.assert(
+test("LineSplitter reassembles lines across arbitrary chunk boundaries", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.stringMatching(/^[ab\n]{0,6}$/)), (pieces) => {
       const splitter = new LineSplitter();
       const lines = pieces.flatMap((piece) => splitter.push(piece));

@@ -222,7 +222,7 @@ class BufferedFile {
     if (this.#pending === "") return;
     const bytes = Buffer.from(this.#pending, "utf8");
     this.#pending = "";
-    for (let written = 0; written < bytes.length; ) written += writeSync(this.#descriptor, bytes, written);
+    for (let written = 0; written < bytes.length;) written += writeSync(this.#descriptor, bytes, written);
   }
 
   close(): void {

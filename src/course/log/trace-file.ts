@@ -63,7 +63,7 @@ export class TraceFile {
     if (this.#failure !== undefined) return;
     const bytes = this.#gzipped ? gzipSync(text) : Buffer.from(text, "utf8");
     try {
-      for (let done = 0; done < bytes.length; ) done += writeSync(this.#descriptor, bytes, done);
+      for (let done = 0; done < bytes.length;) done += writeSync(this.#descriptor, bytes, done);
       this.#written += bytes.length;
     } catch (error) {
       this.#failure = `${this.#path}: ${messageOf(error)}`;

@@ -1,7 +1,7 @@
 // Tests a single replica's first messages and its handling of invalid input. Cluster tests are in test/course/.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type JsonObject, parseMessage } from "../protocol.ts";
 import { CourseReplica, type CourseReplicaOptions, type Outgoing } from "./index.ts";
 import { courseSettings } from "./settings.ts";
@@ -52,12 +52,12 @@ test("a course replica with restored state skips the startup quiet period", () =
   assert.ok(heard.some(({ type }) => type === "PreVote"));
 });
 
-test("a course replica ignores a peer message with any corrupted field", () => {
+test("a course replica ignores a peer message with any corrupted field", async () => {
   const messages = messagesOfAnElection();
   const kinds = new Set(messages.map(({ type }) => type));
   assert.ok(kinds.has("AppendEntries") && kinds.has("AppendEntriesResponse") && kinds.has("Answered"));
   const value = fc.oneof(fc.nat({ max: 9 }), fc.constantFrom(...ids, true, false), fc.jsonValue());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...messages), fc.nat(), value, (message, at, replacement) => {
       const name = Object.keys(message)[at % Object.keys(message).length] ?? "term";
       const damaged = { ...message, [name]: replacement } as JsonObject;
@@ -70,7 +70,7 @@ test("a course replica ignores a peer message with any corrupted field", () => {
   );
 });
 
-test("arbitrary JSON input never makes a course replica throw or send an invalid message", () => {
+test("arbitrary JSON input never makes a course replica throw or send an invalid message", async () => {
   const types = ["AppendEntries", "Answered", "get", "put", "hello", "__proto__", "constructor"];
   const address = fc.constantFrom(...ids, "0015", "FFFF", "", "zzzz");
   const known = fc.record(
@@ -86,7 +86,7 @@ test("arbitrary JSON input never makes a course replica throw or send an invalid
     },
     { requiredKeys: [] },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(known, fc.dictionary(fc.string(), fc.jsonValue()))), (datagrams) => {
       const { replica, heard, passTo } = started();
       for (const datagram of datagrams) replica.receive(datagram as JsonObject, 0);

@@ -1,7 +1,7 @@
 // The encoding of peer messages: valid ones arrive unchanged, and anything else is rejected without a crash.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Entry, Message } from "../../raft/index.ts";
 import type { JsonObject } from "../protocol.ts";
 import {
@@ -49,11 +49,11 @@ const messages: Readonly<Record<string, Readonly<Record<string, fc.Arbitrary<unk
 };
 
 for (const [type, fields] of Object.entries(messages)) {
-  test(`a ${type} peer message round-trips, including its answered field`, () => {
+  test(`a ${type} peer message round-trips, including its answered field`, async () => {
     const envelope = { type: fc.constant(type), from: fc.constant(from), to: fc.constant(to), term: count };
     const message = fc.record({ ...envelope, ...fields }, plain) as unknown as fc.Arbitrary<Message>;
     const answered = fc.record({ term: count, through: count, doubtful: fc.array(count) }, plain);
-    fc.assert(
+    await fc.assert(
       fc.property(message, answered, (raft, word) => {
         const sent = { from, answered: word, raft };
         assert.deepEqual(decodePeerMessage(onTheWire(sent)), sent);

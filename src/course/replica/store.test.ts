@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Command, CourseStore, decodeCommand, encodeCommand } from "./store.ts";
 
 const seed = Number(process.env["KEELSON_SEED"] ?? 20260718);
@@ -31,13 +31,13 @@ test("CourseStore applies a get without changing the value", () => {
   assert.deepEqual([store.get("K"), store.hasApplied("get")], ["1", true]);
 });
 
-test("a put or a get with arbitrary characters round-trips through its encoding", () => {
+test("a put or a get with arbitrary characters round-trips through its encoding", async () => {
   const text = fc.string({ unit: "binary" });
   const command = fc.record(
     { client: text, MID: text, key: text, value: text },
     { noNullPrototype: true, requiredKeys: ["client", "MID", "key"] },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(command, (sent) => assert.deepEqual(decodeCommand(encodeCommand(sent)), sent)),
     { seed },
   );

@@ -17,8 +17,7 @@ export interface Command {
 
 /** A command as the log, the messages and the state file keep it. */
 export type CommandFields =
-  | [client: string, MID: string, key: string]
-  | [client: string, MID: string, key: string, value: string];
+  [client: string, MID: string, key: string] | [client: string, MID: string, key: string, value: string];
 
 export function fieldsOfCommand({ client, MID, key, value }: Command): CommandFields {
   return value === undefined ? [client, MID, key] : [client, MID, key, value];

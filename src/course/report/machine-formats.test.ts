@@ -1,7 +1,7 @@
 // Tests the machine-readable reports by formatting fixed results and parsing the output.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FAILED, PASSED, scores } from "../../../test/course/report/results.ts";
 import { legal, parseXml } from "../../../test/course/report/strict-xml.ts";
 import { REPORT_FORMATS } from "./index.ts";
@@ -79,9 +79,9 @@ test("the JUnit report has a suite per config, a case per check and metric, and 
   );
 });
 
-test("the JUnit report is well-formed for arbitrary config names, seeds and check details", () => {
+test("the JUnit report is well-formed for arbitrary config names, seeds and check details", async () => {
   const text = fc.string({ unit: "binary", maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, text, (config, seed, detail) => {
       const checks = [{ name: `<&>"'`, passed: false, detail }];
       const root = parseXml(REPORT_FORMATS.junit([{ ...FAILED, config, seed, checks }]));

@@ -1,7 +1,7 @@
 // Tests the layout and numbers of the terminal reports, using fixed results.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FAILED, PASSED, STATISTICS } from "../../../test/course/report/results.ts";
 import type { RunResult, RunVerdict, Score } from "../runner/result/result.ts";
 import { formatRun, formatSummary, summarize, wilsonInterval } from "./index.ts";
@@ -175,8 +175,8 @@ test("wilsonInterval matches published values", () => {
   assert.deepEqual(rounded(0, 0), [0, 1]);
 });
 
-test("wilsonInterval contains the observed rate and narrows with more trials", () => {
-  fc.assert(
+test("wilsonInterval contains the observed rate and narrows with more trials", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 1000 }), fc.double({ min: 0, max: 1, noNaN: true }), (trials, share) => {
       const successes = Math.round(trials * share);
       const few = wilsonInterval({ successes, trials });

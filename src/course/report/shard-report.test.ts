@@ -3,7 +3,7 @@
 import "../../../test/support/seeded-properties.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FAILED, PASSED } from "../../../test/course/report/results.ts";
 import { Prng } from "../../base/index.ts";
 import type { RunResult } from "../runner/result/result.ts";
@@ -47,7 +47,7 @@ function merged(reports: readonly object[]) {
   return mergeRuns(reports.map(read).map(asCourseReport));
 }
 
-test("merged course shards yield the unsharded reports, for any shard count and order", () => {
+test("merged course shards yield the unsharded reports, for any shard count and order", async () => {
   const size = (max: number) => fc.integer({ min: 1, max });
   const property = fc.property(size(12), size(5), fc.nat(), (count, repeat, seed) => {
     const order = new Prng(seed);
@@ -59,7 +59,7 @@ test("merged course shards yield the unsharded reports, for any shard count and 
     for (const format of Object.values(REPORT_FORMATS)) assert.equal(format(runs), format(single));
     assert.equal(formatSummary(runs, { colors: false }), formatSummary(single, { colors: false }));
   });
-  fc.assert(property, { numRuns: 20 });
+  await fc.assert(property, { numRuns: 20 });
 });
 
 test("a shard report is not marked as passed until all its runs have finished", () => {

@@ -103,7 +103,7 @@ export class NodeDisk implements DiskReader {
     try {
       const descriptor = this.files.get(name)?.handle.fd;
       if (descriptor === undefined) throw new Error("the file is not open");
-      for (let done = 0; done < bytes.length; ) {
+      for (let done = 0; done < bytes.length;) {
         const written = writeSync(descriptor, bytes, done, bytes.length - done, at + done);
         if (written === 0) throw new Error("no byte could be written");
         done += written;
@@ -219,7 +219,7 @@ function isLog(name: string): boolean {
 async function readInto(file: string, { at, into }: ReadOperation): Promise<void> {
   const handle = await open(file, "r");
   try {
-    for (let done = 0; done < into.length; ) {
+    for (let done = 0; done < into.length;) {
       const { bytesRead } = await handle.read(into, done, into.length - done, at + done);
       if (bytesRead === 0) return;
       done += bytesRead;
@@ -234,7 +234,7 @@ async function writeWhole(
   handle: FileHandle,
   { at, bytes }: { readonly at: number; readonly bytes: Uint8Array },
 ): Promise<void> {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     const bytesWritten = await writeSome(handle.fd, { at: at + done, bytes: bytes.subarray(done) });
     if (bytesWritten === 0) throw new Error("no byte could be written");
     done += bytesWritten;
@@ -262,7 +262,7 @@ function readWhole(file: string): Uint8Array {
   try {
     const bytes = new Uint8Array(fstatSync(descriptor).size);
     const chunk = new Uint8Array(Math.min(CHUNK_BYTES, bytes.length));
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const count = readSync(descriptor, chunk, 0, Math.min(chunk.length, bytes.length - done), done);
       if (count === 0) throw new Error("the file was truncated while being read");
       const read = chunk.subarray(0, count);

@@ -7,7 +7,7 @@ import { Scheduler } from "./scheduler.ts";
 /** A single step that exceeds the scheduler's time budget for one event loop iteration. */
 // biome-ignore lint/correctness/useYield: it is done in one step
 function* longStep(name: string): Steps<string> {
-  for (const from = performance.now(); performance.now() - from < 11; );
+  for (const from = performance.now(); performance.now() - from < 11;);
   return name;
 }
 

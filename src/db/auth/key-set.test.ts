@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../../test/support/seeded-properties.ts";
 import { type KeyInterval, keyInterval } from "../mvcc/index.ts";
 import { KeySet } from "./key-set.ts";
@@ -19,12 +19,12 @@ test("KeySet merges overlapping and adjacent ranges, but not disjoint ones", () 
   );
 });
 
-test("KeySet includes a range exactly if it includes each key in the range", () => {
+test("KeySet includes a range exactly if it includes each key in the range", async () => {
   const letters = ["a", "b", "c"];
   const universe = letters.flatMap((one) => [one, `${one}\0`, ...letters.map((two) => one + two)]);
   const key = fc.constantFrom(...universe);
   const range = fc.tuple(key, fc.option(fc.oneof(key, fc.constant("\0")), { nil: undefined }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(range, { maxLength: 6 }), range, (granted, [from, end]) => {
       const keys = new KeySet(granted.map(([first, last]) => rangeOf(first, last)));
       const wanted = rangeOf(from, end);
@@ -36,11 +36,11 @@ test("KeySet includes a range exactly if it includes each key in the range", () 
   );
 });
 
-test("KeySet.includesAll looks up only one key per range", () => {
+test("KeySet.includesAll looks up only one key per range", async () => {
   const letters = ["a", "b", "c", "d", "e"];
   const some = fc.subarray(letters.flatMap((one) => letters.map((two) => one + two)));
   const range = fc.tuple(fc.constantFrom(...letters), fc.constantFrom(...letters, "f"));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(range, { maxLength: 3 }), some, (granted, present) => {
       const set = new KeySet(granted.map(([from, end]) => rangeOf(from, end)));
       let looks = 0;

@@ -25,7 +25,7 @@ export class KeySet {
    * span is visited at most once, however many keys are in it.
    */
   includesAll(keyFrom: (from: Span["from"]) => Span["from"] | undefined): boolean {
-    for (let key = keyFrom(""); key !== undefined; ) {
+    for (let key = keyFrom(""); key !== undefined;) {
       const span = this.spanAtOrBefore(key);
       if (span === undefined || span.end <= key) return false;
       key = keyFrom(span.end);

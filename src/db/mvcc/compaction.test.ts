@@ -20,7 +20,7 @@ test("reopening a store in the middle of a compaction does not resurrect a delet
   deleteKey(store, "a");
   put(store, "b");
   store.apply({ type: "compact", revision: store.revision });
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     isDone = store.continueCompaction(1);
     store.commit(1);
     assert.partialDeepStrictEqual(new Store(engine).range({ key: bytesOf("a") }), { count: 0 });

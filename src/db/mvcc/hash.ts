@@ -49,7 +49,7 @@ export function* hashKv(state: StoreState, revision: number, budget: StepBudget)
 /** Returns whether any key exists at `revision`. */
 function* isAnyAlive({ index }: StoreState, revision: number, budget: StepBudget): Steps<boolean> {
   let isAny = false;
-  for (let from: string | undefined = EVERY_KEY.from; from !== undefined && !isAny; ) {
+  for (let from: string | undefined = EVERY_KEY.from; from !== undefined && !isAny;) {
     from = index.visit({ ...EVERY_KEY, from }, { at: revision, keysMax: VISITED_KEYS }, () => {
       isAny = true;
     });
@@ -65,7 +65,7 @@ function* hashRecords(
 ): Steps<number | Refused> {
   const to = revisionKey({ main: revisions.hashRevision + 1, sub: 0 });
   let hash = crc32c(bytesOf("key"));
-  for (let from: Uint8Array | undefined = NO_BYTES; from !== undefined; ) {
+  for (let from: Uint8Array | undefined = NO_BYTES; from !== undefined;) {
     if (state.isReplaced) return refuse("store-replaced");
     const rows: Iterable<Row> = state.buffer.range("key", { from, to });
     from = undefined; // this is the last step, unless its budget runs out

@@ -40,12 +40,12 @@ for (const seed of [1, 2, 3]) {
         const within = (key: string): boolean => from <= key && key < to;
         const expected = past.get(at)?.filter(within) ?? [];
         const seen: string[] = [];
-        for (let next: string | undefined = from; next !== undefined; )
+        for (let next: string | undefined = from; next !== undefined;)
           next = index.visit({ from: next, to }, { at, keysMax: 50 }, ({ key }) => seen.push(key));
         assert.equal(seen.join(), expected.join());
         const descending: string[] = [];
         const chunk = { at, keysMax: 50, isDescending: true };
-        for (let end: string | undefined = to; end !== undefined; )
+        for (let end: string | undefined = to; end !== undefined;)
           end = index.visit({ from, to: end }, chunk, ({ key }) => descending.push(key));
         assert.equal(descending.join(), expected.toReversed().join());
         assert.equal(runAllSteps(counts.countingPage({ from, to, at }, new StepBudget())), expected.length);

@@ -34,7 +34,7 @@ export class RangeCounts {
   *counting({ from, to, at }: RangeAtRevision, budget: StepBudget): Steps<number> {
     const keysMax = this.thresholds.rangeBatchKeys;
     let sum = 0;
-    for (let rest: KeyText | undefined = from; rest !== undefined; ) {
+    for (let rest: KeyText | undefined = from; rest !== undefined;) {
       const { count, next } = this.index.count({ from: rest, to }, { at, keysMax });
       sum += count;
       rest = next;

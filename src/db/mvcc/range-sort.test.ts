@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { runAllSteps } from "../../base/index.ts";
 import { DEFAULT_THRESHOLDS, isRefused, MemoryEngine, Store } from "./index.ts";
 
-test("sorting by value gives the order of a stable sort, however many runs and merge passes it needs", () => {
+test("sorting by value gives the order of a stable sort, however many runs and merge passes it needs", async () => {
   const values = fc.array(fc.stringMatching(/^[ab]{0,3}$/), { maxLength: 120, size: "max" });
   const options = fc.record({
     limit: fc.nat(40),
@@ -36,7 +36,7 @@ test("sorting by value gives the order of a stable sort, however many runs and m
       [expected.map(({ key }) => key[1]), kvs.length, expected.length < kvs.length],
     );
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
 test("sorting by value scans a store that the range fills, but not one with large values elsewhere", (t) => {

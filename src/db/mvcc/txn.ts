@@ -209,7 +209,7 @@ function* visitsTooMany(
   const compaction = { isFinished: state.compaction === undefined };
   let visitsLeft = visits.max;
   for (const { from, to } of ranges) {
-    for (let rest: KeyText | undefined = from; rest !== undefined && visitsLeft >= 0; ) {
+    for (let rest: KeyText | undefined = from; rest !== undefined && visitsLeft >= 0;) {
       const { count, next } = index.countRetained({ from: rest, to }, chunk, compaction);
       visitsLeft -= count;
       rest = next;

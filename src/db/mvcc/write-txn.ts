@@ -128,7 +128,7 @@ export class WriteTxn {
     const { from, to } = keyInterval(request.key, request.rangeEnd);
     const prevKvs: StoredKeyValue[] = [];
     const deletesBefore = this.deletes;
-    for (let next: KeyText | undefined = from; next !== undefined; ) {
+    for (let next: KeyText | undefined = from; next !== undefined;) {
       const keys: KeyText[] = [];
       const chunk = { at: this.nextRevision, keysMax: this.state.thresholds.deleteBatchKeys };
       next = this.state.index.visit({ from: next, to }, chunk, ({ key }) => keys.push(key));

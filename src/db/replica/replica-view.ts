@@ -15,14 +15,7 @@ type RaftState =
   | "hasForked"
   | "raftStatus";
 type ClusterState =
-  | "isLearner"
-  | "voters"
-  | "members"
-  | "wasRemoved"
-  | "historyId"
-  | "alarms"
-  | "clusterVersion"
-  | "stateHashes";
+  "isLearner" | "voters" | "members" | "wasRemoved" | "historyId" | "alarms" | "clusterVersion" | "stateHashes";
 type Load =
   | "space"
   | "logNeeds"

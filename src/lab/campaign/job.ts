@@ -62,13 +62,11 @@ export type RunTask = (task: Task) => TaskReport | Promise<TaskReport>;
 
 /** A message to a worker. */
 export type WorkerRequest<Config extends NamedConfig = NamedConfig> =
-  | { readonly type: "job"; readonly job: Job<Config> }
-  | { readonly type: "task"; readonly task: Task };
+  { readonly type: "job"; readonly job: Job<Config> } | { readonly type: "task"; readonly task: Task };
 
 /** A message from a worker: "ready" once, then one report per task, in order. `busyMs` is wall time. */
 export type WorkerResponse =
-  | { readonly type: "ready" }
-  | { readonly type: "report"; readonly report: TaskReport; readonly busyMs: number };
+  { readonly type: "ready" } | { readonly type: "report"; readonly report: TaskReport; readonly busyMs: number };
 
 /** Returns a failure report for a task that threw, crashed or hung before it produced a report. */
 export function failedReport(failure: SeedFailure): TaskReport {

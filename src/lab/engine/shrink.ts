@@ -31,7 +31,7 @@ export async function shrinkFaults<Result extends Outcome>(
     }
     return undefined;
   };
-  for (let best = failed; ; ) {
+  for (let best = failed; ;) {
     const numbers = best.faults.map(({ number }) => number);
     const smaller = await firstFailing(best, subsetsOf(numbers));
     if (smaller === undefined) return best;
@@ -41,7 +41,7 @@ export async function shrinkFaults<Result extends Outcome>(
 
 function* subsetsOf(numbers: readonly number[]): Generator<number[]> {
   yield [];
-  for (let size = numbers.length; size > 1; ) {
+  for (let size = numbers.length; size > 1;) {
     size = Math.ceil(size / 2);
     for (let from = 0; from < numbers.length; from += size) yield numbers.slice(from, from + size);
     for (let from = 0; from < numbers.length; from += size) yield numbers.toSpliced(from, size);

@@ -9,7 +9,7 @@ const STEP_MS_MAX = 30_000;
 export type VirtualWait = Generator<void, void>;
 
 export function* wait(stage: JoinStage, ms: number): VirtualWait {
-  for (const untilMs = stage.nowMs + ms; stage.nowMs < untilMs; ) yield;
+  for (const untilMs = stage.nowMs + ms; stage.nowMs < untilMs;) yield;
 }
 
 /** Waits for `ms` of virtual time, and calls `check` at every step. `check` throws to fail the run. */

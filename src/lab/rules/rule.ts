@@ -16,15 +16,7 @@ export interface Rule {
 
 /** The explanation templates. For each one, `lab/explain` has a function that builds the explanation from a trace. */
 export type StoryKind =
-  | "election"
-  | "vote"
-  | "entry"
-  | "old-term-commit"
-  | "minority-commit"
-  | "read"
-  | "answer"
-  | "duplicate"
-  | "stall";
+  "election" | "vote" | "entry" | "old-term-commit" | "minority-commit" | "read" | "answer" | "duplicate" | "stall";
 
 /** The wording of a violation for a reader who is learning Raft. Related rules share it. */
 export interface RuleWording {

@@ -10,8 +10,7 @@ const PRINTABLE_TYPES = ["state", "timer", "persist", "annotation", "violation"]
 
 /** The event in a line, or the reason why the line is malformed. */
 export type ReplicaLine =
-  | { readonly kind: "event"; readonly event: TraceEvent }
-  | { readonly kind: "error"; readonly reason: string };
+  { readonly kind: "event"; readonly event: TraceEvent } | { readonly kind: "error"; readonly reason: string };
 
 const LINE_PREFIX = /^\s*\{\s*"keelson"\s*:/;
 

@@ -61,7 +61,7 @@ function readToEnd(descriptor: number, bytesMax: number): Buffer {
   // A regular file fits into the first chunk, with a spare byte to detect EOF, so it is never copied.
   let chunk = Buffer.allocUnsafe(size + 1);
   let filled = 0;
-  for (let total = 0; total <= bytesMax; ) {
+  for (let total = 0; total <= bytesMax;) {
     const count = readSync(descriptor, chunk, { offset: filled });
     if (count === 0) return chunks.length === 0 ? chunk.subarray(0, total) : Buffer.concat([...chunks, chunk], total);
     total += count;

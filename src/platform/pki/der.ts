@@ -21,7 +21,7 @@ export interface Element {
 /** Parses the consecutive elements in `bytes`. Throws CertificateError if an element is truncated. */
 export function elementsOf(bytes: Buffer): readonly Element[] {
   const elements: Element[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const [tag = 0, first = 0] = bytes.subarray(at, at + 2);
     // In the long form (128 and above), the first byte gives the size of the length field.
     const lengthBytes = first < 128 ? 0 : first - 128;

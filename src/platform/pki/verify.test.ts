@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import { rootCertificates } from "node:tls";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { NULL } from "../../../test/support/pki/der-writer.ts";
 import {
   extension,
@@ -109,7 +109,7 @@ test("verifying a chain of cross-signed CAs takes a bounded number of signature 
   assert.equal(checks.mock.callCount(), 24);
 });
 
-test("a certificate with a changed byte is not trusted", () => {
+test("a certificate with a changed byte is not trusted", async () => {
   const ca = issueCa("ca", { key: newKey("ed25519") });
   const { der } = issueLeaf("leaf", { keyUsage: ["digitalSignature"], extendedKeyUsage: ["clientAuth"] }, ca);
   const isTrusted = (changed: Buffer): boolean => {
@@ -120,7 +120,7 @@ test("a certificate with a changed byte is not trusted", () => {
       return false; // the TLS handshake rejects an unparsable certificate
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat({ max: der.length - 1 }), fc.integer({ min: 1, max: 255 }), (at, flipped) => {
       assert.equal(isTrusted(Buffer.from(der.map((byte, index) => (index === at ? byte ^ flipped : byte)))), false);
     }),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../../test/support/seeded-properties.ts";
 import { frame, PREFACE, settings } from "../../../test/support/http2-frames.ts";
 import { FrameReader } from "./frame-reader.ts";
@@ -31,8 +31,8 @@ const plain = ({ payload, ...head }: Frame) => ({ ...head, payload: [...payload]
 
 const lengths = fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1 });
 
-test("FrameReader returns the same frames however the input is chunked", () => {
-  fc.assert(
+test("FrameReader returns the same frames however the input is chunked", async () => {
+  await fc.assert(
     fc.property(fc.array(anyFrame), lengths, (sent, pieces) => {
       const bytes = sent.map(({ type, flags, stream, payload }) => frame(type, stream, payload, flags));
       const [first, ...rest] = read(Buffer.concat([PREFACE, settings([3, 1]), ...bytes]), pieces);
@@ -42,8 +42,8 @@ test("FrameReader returns the same frames however the input is chunked", () => {
   );
 });
 
-test("FrameReader parses arbitrary bytes into frames or throws ConnectionError", () => {
-  fc.assert(
+test("FrameReader parses arbitrary bytes into frames or throws ConnectionError", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 500 }), fc.boolean(), lengths, (bytes, isGreeted, pieces) => {
       try {
         read(isGreeted ? Buffer.concat([PREFACE, settings(), bytes]) : bytes, pieces);

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../../test/support/seeded-properties.ts";
 import { block, END_HEADERS, END_STREAM, frame, framesOf } from "../../../test/support/http2-frames.ts";
 import { HeaderReader } from "./header-reader.ts";
 
-test("HeaderReader reassembles a header block split at any positions, including empty fragments", () => {
+test("HeaderReader reassembles a header block split at any positions, including empty fragments", async () => {
   const fields = ["x-a: 1", "x-b: a value that is a little longer", "x-a: 1"];
   const whole = block(...fields);
   const cuts = fc.array(fc.integer({ min: 0, max: whole.length }), { maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(cuts, fc.boolean(), (at, endStream) => {
       const ends = [...at.toSorted((a, b) => a - b), whole.length];
       const parts = ends.map((end, index) => whole.subarray(ends[index - 1] ?? 0, end));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../../test/support/seeded-properties.ts";
 import { GrpcMessageReader } from "./message-reader.ts";
 
@@ -10,11 +10,11 @@ function framed(message: Uint8Array): Buffer {
   return Buffer.concat([prefix, message]);
 }
 
-test("GrpcMessageReader returns the same messages however the input is chunked", () => {
+test("GrpcMessageReader returns the same messages however the input is chunked", async () => {
   const sizes = fc.array(fc.oneof(fc.integer({ min: 0, max: 20 }), fc.integer({ min: 0, max: 40_000 })), {
     maxLength: 5,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       sizes,
       fc.array(fc.integer({ min: 1, max: 30_000 }), { minLength: 1, maxLength: 20 }),

@@ -276,7 +276,7 @@ export class Sender implements StreamPort {
     stream.sendCredit -= length;
     const isEnd = length === stream.queuedBytes && stream.endsWithData;
     this.output.head(FRAME.data, { flags: isEnd ? FLAG.endStream : 0, stream: stream.id, length });
-    for (let rest = length; rest > 0; ) {
+    for (let rest = length; rest > 0;) {
       const piece = stream.takeData(rest);
       this.output.append(piece);
       rest -= piece.length;

@@ -416,7 +416,7 @@ test("the server never throws on randomly corrupted input", () => {
       bytes[prng.integer({ from: 24, to: bytes.length - 1 })] = prng.integer({ from: 0, to: 255 });
     }
     const connection = new ServerConnection({ opened: echoStream, outputReady: () => undefined });
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const to = at + prng.integer({ from: 1, to: bytes.length });
       connection.receive(bytes.slice(at, to));
       connection.takeOutput();

@@ -75,7 +75,7 @@ async function readBackup<Result>(
   resources.defer(() => lock.release());
   const time = backupTimeOf(notedClock(readNotes(layout), systemClock), systemClock);
   // The store has no rollback. After an entry has failed halfway, the files are opened again, and replayed without it.
-  for (let unapplied: UnappliedEntries | undefined; ; ) {
+  for (let unapplied: UnappliedEntries | undefined; ;) {
     await using attempt = new AsyncDisposableStack();
     const log = readLog(layout, identity);
     const engines = attempt.adopt(readStores(layout, identity), (opened) => opened.close());

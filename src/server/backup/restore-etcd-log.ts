@@ -103,7 +103,7 @@ function* recordsOf(segments: readonly string[]): Generator<EtcdRecord, void, un
   let checksum = 0;
   for (const segment of segments) {
     const bytes = readFileSync(segment);
-    for (let at = 0; at + 8 <= bytes.length; ) {
+    for (let at = 0; at + 8 <= bytes.length;) {
       // The highest byte of the length field gives the padding that aligns the record to 8 bytes.
       const length = bytes.readUIntLE(at, 6);
       const padding = (bytes[at + 7] ?? 0) & 7;

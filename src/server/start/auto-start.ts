@@ -90,12 +90,7 @@ interface AutoStartPorts {
  * "unanswered" are outcomes of a join request.
  */
 export type UndecidedCause =
-  | WaitCause
-  | NonNullable<Obstacle["cause"]>
-  | "mount"
-  | "surplus"
-  | "refused"
-  | "unanswered";
+  WaitCause | NonNullable<Obstacle["cause"]> | "mount" | "surplus" | "refused" | "unanswered";
 
 /** The outcomes of the rounds, for an observer. */
 export interface AutoStartEvents {

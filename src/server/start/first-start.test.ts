@@ -37,7 +37,7 @@ function verdict(self: Process, cluster: readonly Process[]): ReturnType<typeof 
 
 /** Polls until nothing changes. Once a majority has started, it elects a leader and publishes its client URLs. */
 function settle(cluster: readonly Process[]): void {
-  for (let changed = true; changed; ) {
+  for (let changed = true; changed;) {
     changed = false;
     for (const member of cluster) {
       if (member.state !== "waiting" || !(member.isOld || verdict(member, cluster) === "begin")) continue;

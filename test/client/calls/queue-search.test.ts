@@ -5,7 +5,7 @@ import "../../support/seeded-properties.ts";
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Client, KV, Lock, op } from "../../../src/client/index.ts";
 import {
   type RangeRequest,
@@ -61,7 +61,7 @@ for (const omitsLeases of [false, true]) {
     };
     const steps = fc.shuffledSubarray([...CONTENDERS, ...DATA, ...CROWDS], { maxLength: 6 });
     const examples = [[...DATA], ...CONTENDERS.map((key) => ["00", key, "25"])].map((one): [(Key | string)[]] => [one]);
-    await fc.assert(fc.asyncProperty(steps, check), { numRuns: 20, examples });
+    await fc.assert(fc.property(steps, check), { numRuns: 20, examples });
   });
 }
 

@@ -252,7 +252,7 @@ const SLOW_DRAINS: Record<
   (client: Client, think: () => Promise<void>, signal: AbortSignal) => Promise<unknown>
 > = {
   async "compare-and-swap"(client, think, signal) {
-    for (let succeeded = false; !succeeded; ) {
+    for (let succeeded = false; !succeeded;) {
       const { modRevision } = (await client.getKey("hits")) ?? assert.fail();
       await think();
       const txn = client.txn().when(compare.modRevision("hits", "=", modRevision));

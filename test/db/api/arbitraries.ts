@@ -1,6 +1,6 @@
 // Generators for random headers and key-value pairs. They favour the boundary values at which a varint gets longer.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeIds } from "../../../src/db/api/services/headers.ts";
 import type { StoredKeyValue } from "../../../src/db/mvcc/index.ts";
 

@@ -218,7 +218,7 @@ test("a watcher receives every event of a revision with thousands of changes", a
   watchable.apply({ type: "delete-range", request: { key: bytes("a"), rangeEnd: bytes("b") } });
   watchable.apply({ type: "put", request: { key: bytes("a"), value: bytes("after") } });
   const got: (readonly [bigint, number])[] = [];
-  for (let last = 0n; last < BigInt(watchable.store.revision); ) {
+  for (let last = 0n; last < BigInt(watchable.store.revision);) {
     for (const { kv } of (await stream.next()).events) {
       last = kv?.modRevision ?? 0n;
       if (got.at(-1)?.[0] === last) got.push([last, (got.pop()?.[1] ?? 0) + 1]);

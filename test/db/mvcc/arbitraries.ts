@@ -1,5 +1,5 @@
 // fast-check generators for store requests. They use only a few keys, so that requests often interact.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Command,
   type Compare,

@@ -1,6 +1,6 @@
 // Performs random steps on a store and on the reference model, and compares their responses and events.
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { runAllSteps } from "../../../src/base/index.ts";
 import {
   type Command,

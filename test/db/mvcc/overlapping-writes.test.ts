@@ -2,7 +2,7 @@
 // transaction must not corrupt the store.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   checkTxn,
   isRefused,
@@ -46,7 +46,7 @@ test("the store applies an invalid Txn entry if the branches that are taken do n
   assert.equal(store.apply({ type: "txn", request: txn(deletion, put, keeping) }).events.length, 3);
 });
 
-test(`a valid overlapping Txn always executes, and an invalid one executes fully or not at all (${replay})`, () => {
+test(`a valid overlapping Txn always executes, and an invalid one executes fully or not at all (${replay})`, async () => {
   let unexecutable = 0;
   const property = fc.property(fc.array(command, { maxLength: 2 }), overlappingTxn, (before, request) => {
     const [store, model] = [new Store(new MemoryEngine()), new ModelStore()];
@@ -62,6 +62,6 @@ test(`a valid overlapping Txn always executes, and an invalid one executes fully
     assert.deepEqual(checkTxn(request), DUPLICATE);
     unexecutable++;
   });
-  fc.assert(property, { seed, numRuns: 500 });
+  await fc.assert(property, { seed, numRuns: 500 });
   assert.ok(unexecutable > 10, `only ${unexecutable} transactions could not be executed`);
 });

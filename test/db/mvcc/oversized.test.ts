@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { systemClock } from "../../../src/db/adapters/index.ts";
 import { Scheduler } from "../../../src/db/api/index.ts";
 import { wholeReplica } from "../../support/whole-replica.ts";
@@ -24,7 +24,7 @@ function filled(keys: number, engine = new MemoryEngine()): Store {
   return store;
 }
 
-test("a store that exceeds the memory limit reports a limit that is sufficient to open it", () => {
+test("a store that exceeds the memory limit reports a limit that is sufficient to open it", async () => {
   const property = fc.property(fc.array(command, { maxLength: 40, size: "max" }), fc.nat(5), (commands, chunk) => {
     const engine = new MemoryEngine();
     const store = filled(1, engine);
@@ -39,7 +39,7 @@ test("a store that exceeds the memory limit reports a limit that is sufficient t
     assert.ok(opened instanceof Store);
     assert.deepEqual(opened.range(everything), store.range(everything));
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });
 
 test("an oversized store reports its exact memory requirement if every key has one revision", () => {

@@ -2,7 +2,7 @@
 //   KEELSON_SEED=17   generates other stores
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Command,
   isRefused,
@@ -29,7 +29,7 @@ function storeAfter(commands: readonly Command[]): Store {
   return store;
 }
 
-test(`a range with a limit returns a prefix of the full range at any revision (${replay})`, () => {
+test(`a range with a limit returns a prefix of the full range at any revision (${replay})`, async () => {
   const property = fc.property(
     fc.array(command, { maxLength: 40, size: "max" }),
     fc.nat(30),
@@ -45,10 +45,10 @@ test(`a range with a limit returns a prefix of the full range at any revision ($
       assert.deepEqual(counted, { ...whole, kvs: [] });
     },
   );
-  fc.assert(property, { seed, numRuns: 500 });
+  await fc.assert(property, { seed, numRuns: 500 });
 });
 
-test(`a chunked range is consistent despite writes and compactions between chunks (${replay})`, () => {
+test(`a chunked range is consistent despite writes and compactions between chunks (${replay})`, async () => {
   const seen = { chunks: 0, compactedMeanwhile: 0 };
   const property = fc.property(
     fc.array(command, { maxLength: 40, size: "max" }),
@@ -83,7 +83,7 @@ test(`a chunked range is consistent despite writes and compactions between chunk
       while (!store.continueCompaction(3));
     },
   );
-  fc.assert(property, { seed, numRuns: 1000 });
+  await fc.assert(property, { seed, numRuns: 1000 });
   assert.ok(seen.chunks > 500 && seen.compactedMeanwhile > 50, JSON.stringify(seen));
 });
 

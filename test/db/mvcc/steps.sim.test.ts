@@ -2,7 +2,7 @@
 // be short. Set KEELSON_SEED to generate other sequences.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Command, MemoryEngine, SnapshotLoader, StepBudget, Store } from "../../../src/db/mvcc/index.ts";
 import { command } from "./arbitraries.ts";
 
@@ -21,7 +21,7 @@ function readable(store: Store) {
   return { revision, compactRevision, leases, past, history };
 }
 
-test(`applying a command incrementally gives the same result and exposes no partial change (${replay})`, () => {
+test(`applying a command incrementally gives the same result and exposes no partial change (${replay})`, async () => {
   let steps = 0;
   const property = fc.property(fc.array(command, { maxLength: 40, size: "max" }), (commands) => {
     const [store, atOnce] = [new Store(new MemoryEngine()), new Store(new MemoryEngine())];
@@ -37,7 +37,7 @@ test(`applying a command incrementally gives the same result and exposes no part
       assert.equal(store.hash(), atOnce.hash());
     }
   });
-  fc.assert(property, { seed, numRuns: 300 });
+  await fc.assert(property, { seed, numRuns: 300 });
   assert.ok(steps > 1000, String(steps));
 });
 

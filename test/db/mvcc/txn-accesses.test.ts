@@ -3,7 +3,7 @@
 import "../../support/seeded-properties.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Access, accessesOf } from "../../../src/db/auth/index.ts";
 import { MemoryEngine, Store, spanOf } from "../../../src/db/mvcc/index.ts";
 import { KEYS, txnRequest } from "./arbitraries.ts";
@@ -29,7 +29,7 @@ function covers(accesses: readonly Access[], mode: Access["mode"], key: Uint8Arr
   });
 }
 
-test("a transaction changes only keys that were checked for writing, and reveals only those checked for reading", () => {
+test("a transaction changes only keys that were checked for writing, and reveals only those checked for reading", async () => {
   const put = fc.record({
     key: fc.constantFrom(...KEYS),
     value: fc.constantFrom("1", "2").map((text) => Buffer.from(text)),
@@ -49,6 +49,6 @@ test("a transaction changes only keys that were checked for writing, and reveals
     for (const { kv } of events) assert.ok(covers(accesses, "write", kv.key));
     changes += events.length;
   });
-  fc.assert(property, { numRuns: 1000 });
+  await fc.assert(property, { numRuns: 1000 });
   assert.ok(changes > 300, `only ${changes} changes`);
 });

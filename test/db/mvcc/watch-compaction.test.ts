@@ -1,7 +1,7 @@
 // Tests a compaction that directly follows a revision with too many events to deliver to watchers synchronously.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Command,
   DEFAULT_THRESHOLDS,
@@ -97,7 +97,7 @@ test("closed watchers and watchers that never catch up stop blocking compaction"
   assert.deepEqual([compact(closed.watchable), compact(behind.watchable)], [true, true]);
 });
 
-test(`watchers receive the same events and prevKv values for any announcedEventsMax (${replay})`, () => {
+test(`watchers receive the same events and prevKv values for any announcedEventsMax (${replay})`, async () => {
   const step = fc.oneof(command, fc.constantFrom("compact", "sync", "tick"));
   const property = fc.property(fc.array(step, { maxLength: 40, size: "max" }), fc.nat(1), (steps, limit) => {
     const [deferred, announced] = [limit, keptEventsMax].map((announcedEventsMax) => {
@@ -120,7 +120,7 @@ test(`watchers receive the same events and prevKv values for any announcedEvents
     });
     assert.deepEqual(deferred, announced);
   });
-  fc.assert(property, { seed, numRuns: 60 });
+  await fc.assert(property, { seed, numRuns: 60 });
 });
 
 for (const announcedEventsMax of [1, 100]) {

@@ -2,7 +2,7 @@
 // revision in one response, unless it is cancelled by a compaction. Set KEELSON_SEED to generate other sequences.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Bounds,
   type Command,
@@ -27,7 +27,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 2, arbitrary: fc.record({ take: fc.constant(true as const) }) },
 );
 
-test(`a watcher receives every event from its start revision in order, and no revision is split (${replay})`, () => {
+test(`a watcher receives every event from its start revision in order, and no revision is split (${replay})`, async () => {
   const counts = { events: 0, compacted: 0, complete: 0 };
   const property = fc.property(
     fc.array(step, { maxLength: 50, size: "max" }),
@@ -73,7 +73,7 @@ test(`a watcher receives every event from its start revision in order, and no re
       counts[ended ? "compacted" : "complete"]++;
     },
   );
-  fc.assert(property, { seed, numRuns: 1500 });
+  await fc.assert(property, { seed, numRuns: 1500 });
   assert.ok(counts.events > 1000 && counts.compacted > 20 && counts.complete > 500, JSON.stringify(counts));
 });
 
@@ -103,7 +103,7 @@ test("a revision with 20,000 changes is read in small chunks, and delivered as a
   watchable.apply({ type: "delete-range", request: everything });
   watchable.store.commit(1);
   let longest = 0;
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     const before = engine.rows;
     isDone = watchable.syncWatchers(500);
     longest = Math.max(longest, engine.rows - before);

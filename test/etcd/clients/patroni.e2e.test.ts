@@ -68,7 +68,7 @@ test(`Patroni survives the loss of the ${product} leader, and fails over when it
       `the other node was primary ${((performance.now() - began) / 1000).toFixed(1)} s after the kill (TTL 20 s)`,
     );
     // Patroni reports "primary" as soon as it holds the leader key, but PostgreSQL leaves recovery slightly later.
-    for (const end = performance.now() + 30_000; (await said(second, "select pg_is_in_recovery()")) !== "f"; )
+    for (const end = performance.now() + 30_000; (await said(second, "select pg_is_in_recovery()")) !== "f";)
       assert.ok(performance.now() < end, `PostgreSQL is still in recovery: ${second.log.slice(-3000)}`);
     assert.equal(await said(second, "select count(*) > 1 from seen"), "t");
     await said(second, "insert into seen values ('after')");

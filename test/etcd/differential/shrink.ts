@@ -19,7 +19,7 @@ export async function shrink(
   const attempt = async (candidate: readonly Operation[]): Promise<boolean> =>
     budget.left-- > 0 && performance.now() < deadline && (await fails(candidate));
   let smallest = await withoutOperations(operations, attempt);
-  for (let before = -1; before !== size(smallest) && budget.left > 0; ) {
+  for (let before = -1; before !== size(smallest) && budget.left > 0;) {
     before = size(smallest);
     smallest = await withoutFields(await withoutOperations(smallest, attempt), attempt);
   }
@@ -42,7 +42,7 @@ async function withoutOperations(operations: readonly Operation[], fails: Fails)
 async function withoutFields(operations: readonly Operation[], fails: Fails): Promise<readonly Operation[]> {
   let rest = operations;
   for (let at = 0; at < rest.length; at++) {
-    for (let found = true; found; ) {
+    for (let found = true; found;) {
       found = false;
       const operation = rest[at];
       if (operation === undefined || operation.kind === "raw") break;

@@ -95,7 +95,7 @@ export class Side {
    * Prepares for a sequence: advances the server to `revision`, compacts at that revision and opens the watch stream.
    */
   async begin(revision: number): Promise<void> {
-    for (let at = 0; at < revision - 2; ) {
+    for (let at = 0; at < revision - 2;) {
       at = Number((await this.mustCall("Put", { key: SENTINEL_KEY })).header?.revision);
       if (at > revision - 2) throw new Error(`${this.name} is at revision ${at}, should be at ${revision - 2}`);
     }

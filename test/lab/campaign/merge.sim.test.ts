@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Prng } from "../../../src/base/index.ts";
 import { loadConfigs } from "../../../src/cli/course/course-configs.ts";
 import { formatCampaign } from "../../../src/cli/lab/simulate/summary.ts";
@@ -113,17 +113,17 @@ function plans(sizeMax: number): fc.Arbitrary<Plan> {
     .map(([job, first, more]) => ({ job, seeds: { from: first, to: first + more } }));
 }
 
-test("any number of shards, run and merged in any order, give the report and summary of a single run", () => {
+test("any number of shards, run and merged in any order, give the report and summary of a single run", async () => {
   const property = fc.property(plans(40), fc.integer({ min: 1, max: 50 }), fc.nat(), (plan, count, seed) => {
     const order = new Prng(seed);
     const shards = shardsOf(plan, count).map((shard) => tallied(shard, order));
     assertSame(merged(order.shuffle(shards)), tallied(plan, order));
   });
-  fc.assert(property, { numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
 });
 
 test("interrupted and resumed shards merge exactly, even if interrupted between the configs of one seed", async () => {
-  const property = fc.asyncProperty(plans(12), fc.integer({ min: 1, max: 3 }), async (plan, count) => {
+  const property = fc.property(plans(12), fc.integer({ min: 1, max: 3 }), async (plan, count) => {
     const resumed = async (shard: Plan) => executed(shard, { earlier: await executed(shard, { isCut: true }) });
     assertSame(merged(await Promise.all(shardsOf(plan, count).map(resumed))), await executed(plan));
   });

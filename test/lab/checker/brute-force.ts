@@ -1,7 +1,7 @@
 // A brute-force checker that tries every order of a small history. It is the oracle for the real checker.
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { checkHistory, type Model, type Operation } from "../../../src/lab/checker/index.ts";
 
 export const SEED = Number(process.env["KEELSON_SEED"] ?? 20260718);
@@ -49,14 +49,14 @@ function checkOrders<State, Input, Output>(
 }
 
 /** Compares the checker with trying every order on many small histories; both verdicts must have come up often. */
-export function compare<State, Input, Output>(options: {
+export async function compare<State, Input, Output>(options: {
   readonly model: Model<Input, Output>;
   readonly input: fc.Arbitrary<{ readonly input: Input; readonly output: Output }>;
   readonly initial: State;
   readonly step: Step<State, Input, Output>;
   /** The maximum number of operations per history. */
   readonly operations?: number;
-}): void {
+}): Promise<void> {
   const operation = fc.record({
     step: options.input,
     invokedAt: fc.integer({ min: 0, max: 8 }),
@@ -64,7 +64,7 @@ export function compare<State, Input, Output>(options: {
     known: fc.integer({ min: 0, max: 3 }),
   });
   const counts = new Map<string, number>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation, { minLength: 1, maxLength: options.operations ?? 6 }), (drawn) => {
       const history = drawn.map(({ step, invokedAt, length, known }) => ({
         process: "p",

@@ -58,7 +58,7 @@ test("the simulator detects a leader that resends entries that are still buffere
   const patches = [{ file: "src/raft/stream-transport.ts", find, replace }];
   // The bug can also stall a cluster, which breaks a liveness rule first. The search then continues with the next seed.
   const rule = "R21 entries are sent once";
-  for (let seeds = NARROW_SEEDS; seeds.length > 0; ) {
+  for (let seeds = NARROW_SEEDS; seeds.length > 0;) {
     const result = await runSeeds({ system: "members", patches }, seeds);
     if (result.found?.rule === rule) return;
     seeds = seeds.slice(result.seeds);

@@ -3,7 +3,7 @@
 // strings.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type AuthChange, NO_SUCH_USER, PERMISSION_TYPES } from "../../../src/db/auth/index.ts";
 import { checkLeaseGrant, type TxnRequest } from "../../../src/db/mvcc/index.ts";
 import { type MemberCommand, NEWEST_VERSION } from "../../../src/db/replica/index.ts";
@@ -118,7 +118,7 @@ function restartAll(cluster: Cluster): void {
   cluster.awaitLeader();
 }
 
-test(`every valid command applies identically on all members, in any state (${replay})`, () => {
+test(`every valid command applies identically on all members, in any state (${replay})`, async () => {
   const property = fc.property(fc.array(signedCommand, { minLength: 1, maxLength: 80, size: "max" }), (commands) => {
     const cluster = started();
     const follower = followerOf(cluster);
@@ -128,5 +128,5 @@ test(`every valid command applies identically on all members, in any state (${re
     restartAll(cluster);
     requireSameStores(cluster);
   });
-  fc.assert(property, { seed, numRuns: Number(process.env["KEELSON_RUNS"] ?? 100) });
+  await fc.assert(property, { seed, numRuns: Number(process.env["KEELSON_RUNS"] ?? 100) });
 });

@@ -66,7 +66,7 @@ test("a member that is loading its data is live but not ready, and reports why",
   for (let starts = 0; starts < 5 && answers.size === 0; starts++) {
     await member.kill();
     member.start();
-    for (let answer = ""; !answer.startsWith("200 "); ) {
+    for (let answer = ""; !answer.startsWith("200 ");) {
       const wasReading = existsSync(readingMark);
       answer = await get(`${member.clientUrl}/readyz`);
       if (wasReading && existsSync(readingMark)) answers.add(answer);

@@ -108,8 +108,7 @@ export type ResponseOf<R extends Rpc> = Message<(typeof RPCS)[R]["response"]>;
 
 /** The decoded response or the failure of a call. */
 export type RpcAnswer<R extends Rpc> =
-  | { readonly ok: true; readonly response: ResponseOf<R> }
-  | Extract<Answer, { readonly ok: false }>;
+  { readonly ok: true; readonly response: ResponseOf<R> } | Extract<Answer, { readonly ok: false }>;
 
 export const WATCH_PATH = "/etcdserverpb.Watch/Watch";
 

@@ -12,7 +12,7 @@ export async function scenario(sim: Simulation, isFixed: boolean): Promise<void>
         tables.set(name, new Set(kvs.map((kv) => kv.keyText)));
         return header.revision + 1;
       };
-      for (let startRevision: number | undefined = await read(); ; ) {
+      for (let startRevision: number | undefined = await read(); ;) {
         try {
           for await (const { events } of client.watch("routes/", { prefix: true, startRevision })) {
             for (const { kv } of events) tables.get(name)?.add(kv.keyText);

@@ -38,7 +38,7 @@ export async function followKey(
   // The watch replays the history in chunks. Until it has reached this revision, its newest version is not the key's
   // value.
   const current = (await calls.range({ from: key, keysOnly: true })).kvs[0]?.modRevision ?? 0;
-  for (let from = 1; !signal.aborted; ) {
+  for (let from = 1; !signal.aborted;) {
     const request = { create_request: { key: toBase64(key), start_revision: from } };
     let compacted = 0;
     for await (const result of readResults<WatchResult>(await calls.open("watch", request, signal))) {

@@ -4,13 +4,7 @@ import type { DescField, DescMessage } from "@bufbuild/protobuf";
 
 /** A JSON value. 64-bit integers are bigints, which JSON.stringify rejects. */
 export type GoJson =
-  | string
-  | number
-  | bigint
-  | boolean
-  | null
-  | readonly GoJson[]
-  | { readonly [name: string]: GoJson };
+  string | number | bigint | boolean | null | readonly GoJson[] | { readonly [name: string]: GoJson };
 
 /** The escapes in which Go's encoder differs from JSON.stringify. */
 const GO_ESCAPES: Readonly<Record<string, string>> = {

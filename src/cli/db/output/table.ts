@@ -1,6 +1,6 @@
 // The tables of --write-out=table. They look like those of cli-table3, whose layout takes quadratic time in the rows.
-import stringWidth from "string-width";
 import { printableLines } from "../../../base/index.ts";
+import { textWidth } from "./text-width.cjs";
 
 /** A table's headings and rows. */
 export interface Rows {
@@ -43,5 +43,5 @@ function linesOf(row: readonly string[], columns: number): readonly (readonly Ce
 }
 
 function cellOf(text: string): Cell {
-  return { text, width: PLAIN_ASCII.test(text) ? text.length : stringWidth(text) };
+  return { text, width: PLAIN_ASCII.test(text) ? text.length : textWidth(text) };
 }

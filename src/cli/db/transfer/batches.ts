@@ -22,7 +22,7 @@ export async function sendInBatches(
 ): Promise<void> {
   let keysMax = BATCH_KEYS_MAX;
   let bytesMax = BATCH_BYTES_MAX;
-  for (let start = 0; start < entries.length; ) {
+  for (let start = 0; start < entries.length;) {
     const { batch, bytes } = takeBatch(entries.slice(start, start + keysMax), bytesMax);
     try {
       await send(batch);

@@ -117,7 +117,7 @@ async function shrinkUntilStopped(
   let latest: ShrinkProgress | undefined;
   status.showPeriodically(() => (latest === undefined ? [] : [formatShrinking(latest)]));
   try {
-    for (const steps = shrinkStepwise(start, { same }); ; ) {
+    for (const steps = shrinkStepwise(start, { same }); ;) {
       const { done, value } = steps.next();
       if (done === true) return { last: value, how: "fully minimized" };
       latest = value;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FaultInjector } from "../world/fault-injector.ts";
 import { type CourseConfig, parseConfig } from "./config.ts";
 import { makeSchedule, type ScheduledRequest } from "./schedule.ts";
@@ -59,9 +59,9 @@ test("a schedule uses as many keys as shared_keys specifies", () => {
   assert.equal(new Set(requests.map(({ operation }) => (operation.type === "put" ? operation.key : ""))).size, 3);
 });
 
-test("FaultInjector's faults on one link are independent of traffic on other links", () => {
+test("FaultInjector's faults on one link are independent of traffic on other links", async () => {
   const link = fc.constantFrom("0000/0001", "0001/0000", "0000/0002");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), fc.array(link, { maxLength: 60 }), (seed, order) => {
       const mixed = fatesOf(seed, order);
       for (const name of new Set(order)) {

@@ -26,8 +26,7 @@ export interface ScheduledPut {
  * which determines how often a run generates too few gets.
  */
 export type ScheduledOperation =
-  | ScheduledPut
-  | { readonly type: "get"; readonly choice: number; readonly instead: ScheduledPut };
+  ScheduledPut | { readonly type: "get"; readonly choice: number; readonly instead: ScheduledPut };
 
 /** A config event, with a seeded replica order that is used to choose its targets or partition members. */
 export interface ScheduledEvent {

@@ -21,8 +21,7 @@ export interface ReplicaCommand {
 
 /** A resolved command, or a one-line error. */
 export type ReplicaCommandResult =
-  | { readonly ok: true; readonly command: ReplicaCommand }
-  | { readonly ok: false; readonly problem: string };
+  { readonly ok: true; readonly command: ReplicaCommand } | { readonly ok: false; readonly problem: string };
 
 /** Programs that read a project's description from their working directory. */
 const BUILD_TOOLS = new Set(["cargo", "dotnet", "go", "gradle", "make", "mvn", "npm", "pnpm", "yarn"]);

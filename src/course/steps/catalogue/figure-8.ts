@@ -67,7 +67,7 @@ export const figure8: Step = {
     const entriesMax = this.protocol === "maelstrom" ? ENTRIES.first : ENTRIES.max;
     let roles: Roles = first;
     let earlier: PhaseCState | undefined;
-    for (let total = cluster.attempt === 2 ? ENTRIES.few : ENTRIES.first; ; ) {
+    for (let total = cluster.attempt === 2 ? ENTRIES.few : ENTRIES.first; ;) {
       const state = yield* runPhasesAToC(cluster, roles, { total, key });
       const isSplit = wasSplit(cluster, state, earlier);
       const growth = Math.min(GROWTH.max, entriesMax / total, APPEND_BYTES_MAX / state.largestLength);

@@ -12,7 +12,7 @@ declare const BUNDLED_LMDB: string | undefined;
 type LmdbModule = typeof Lmdb & { readonly nativeAddon: { readonly onExit: () => void } };
 
 /** Where the prebuilt binary doesn't load, lmdb's install script compiles one, unless npm skips install scripts. */
-const INSTALL_COMMAND = "npm install lmdb@3.5.6";
+const INSTALL_COMMAND = "npm install lmdb@3.5.12";
 const COMPILE_COMMAND = "npm explore lmdb -- npm run recompile";
 
 const requireModule = createRequire(import.meta.url);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ByteWriter, Prng } from "../../../base/index.ts";
 import { type Membership, membershipOf } from "../../../raft/index.ts";
 import { type PeerMessage, REFUSALS_BY_LEADER } from "../../replica/index.ts";
@@ -188,9 +188,9 @@ function plainValue(value: unknown): unknown {
   return Object.is(value, -0) ? 0 : value;
 }
 
-test(`every peer message type survives an encoding round trip (KEELSON_SEED=${seed})`, () => {
+test(`every peer message type survives an encoding round trip (KEELSON_SEED=${seed})`, async () => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(anyMessage, (message) => {
       const decoded = decodeMessage(encoded(message), envelope);
       assert.ok("message" in decoded, "wrong" in decoded ? decoded.wrong : "");
@@ -202,8 +202,8 @@ test(`every peer message type survives an encoding round trip (KEELSON_SEED=${se
   assert.equal(seen.size, 18, "every type was tried");
 });
 
-test(`decodeMessage rejects truncated messages and trailing bytes without throwing (KEELSON_SEED=${seed})`, () => {
-  fc.assert(
+test(`decodeMessage rejects truncated messages and trailing bytes without throwing (KEELSON_SEED=${seed})`, async () => {
+  await fc.assert(
     fc.property(anyMessage, fc.nat(), (message, random) => {
       const whole = encoded(message);
       const cut = decodeMessage(whole.subarray(0, random % whole.length), envelope);
@@ -214,10 +214,10 @@ test(`decodeMessage rejects truncated messages and trailing bytes without throwi
   );
 });
 
-test(`decodeMessage returns a well-formed message or an error for corrupt input (KEELSON_SEED=${seed})`, () => {
+test(`decodeMessage returns a well-formed message or an error for corrupt input (KEELSON_SEED=${seed})`, async () => {
   const random = new Prng(`${seed}/codec`);
   let refused = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(anyMessage, (message) => {
       const whole = encoded(message);
       for (let flip = 0; flip < 20; flip++) {
@@ -293,7 +293,7 @@ test(`PeerFrameReader handles any chunk boundaries and detects a flipped bit (KE
     if (isDamaged) stream[at] = (stream[at] ?? 0) ^ (1 << random.integer({ from: 0, to: 7 }));
     const reader = new PeerFrameReader();
     const found: Uint8Array[] = [];
-    for (let from = 0; from < stream.length; ) {
+    for (let from = 0; from < stream.length;) {
       const to = from + random.integer({ from: 1, to: random.chance(0.5) ? 10 : 70_000 });
       found.push(...reader.push(stream.subarray(from, to)));
       from = to;

@@ -33,7 +33,7 @@ export function rewriteInPlace(file: string): void {
   const descriptor = openSync(file, "r+");
   try {
     const { size } = fstatSync(descriptor);
-    for (let position = 0; position < size; ) {
+    for (let position = 0; position < size;) {
       const length = readSync(descriptor, chunk, 0, chunk.length, position);
       if (length === 0) break;
       const blocks = chunk.fill(0, length).subarray(0, Math.ceil(length / BLOCK_BYTES) * BLOCK_BYTES);

@@ -75,7 +75,7 @@ function writeProbe(path: string): void {
     rmSync(probe);
     const start = Math.max(sizeOf(path), walFileBytes(path));
     const zeros = new Uint8Array(PROBE_BYTES);
-    for (let written = 0; written < PROBE_BYTES; )
+    for (let written = 0; written < PROBE_BYTES;)
       written += writeSync(descriptor, zeros, written, PROBE_BYTES - written, start + written);
   } finally {
     closeSync(descriptor);

@@ -109,7 +109,7 @@ class Cursor {
 
   take(length: number): Buffer {
     const parts: Uint8Array[] = [];
-    for (let left = length; left > 0 && !this.isAtEnd; ) {
+    for (let left = length; left > 0 && !this.isAtEnd;) {
       const part = this.chunk.subarray(this.offset, this.offset + left);
       parts.push(part);
       left -= part.length;

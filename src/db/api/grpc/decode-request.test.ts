@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../../../test/support/seeded-properties.ts";
 import {
   CompareSchema,
@@ -101,7 +101,7 @@ test("decodeRequest rejects excessive nesting instead of overflowing the stack",
   assert.throws(() => decodeRequest(TxnRequestSchema, groups), { message: "proto: groups nested too deeply" });
 });
 
-test("decodeRequest decodes valid messages exactly like the protobuf library", () => {
+test("decodeRequest decodes valid messages exactly like the protobuf library", async () => {
   const bytes = fc.uint8Array({ maxLength: 20 });
   const int64 = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
   const compare = fc.record({
@@ -110,7 +110,7 @@ test("decodeRequest decodes valid messages exactly like the protobuf library", (
     result: fc.constantFrom(0, 1, 2, 3),
     modRevision: int64,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(compare), bytes, int64, (compares, key, limit) => {
       const written = toBinary(
         TxnRequestSchema,
@@ -131,8 +131,8 @@ test("decodeRequest decodes valid messages exactly like the protobuf library", (
   assert.deepEqual(decodeRequest(MemberAddRequestSchema, add), fromBinary(MemberAddRequestSchema, add));
 });
 
-test("decodeRequest returns a message or throws an Error for arbitrary bytes", () => {
-  fc.assert(
+test("decodeRequest returns a message or throws an Error for arbitrary bytes", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {
         decodeRequest(TxnRequestSchema, bytes);

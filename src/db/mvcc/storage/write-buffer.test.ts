@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../../../test/support/seeded-properties.ts";
 import { ABSENT, decodeKeyValue } from "../key-value.ts";
 import type { EngineReader } from "./engine.ts";
@@ -13,9 +13,9 @@ const contentOf = (number: number): Uint8Array => new Uint8Array(number % 7 === 
 const numbersIn = (rows: EngineReader, from: number, to: number): (number | undefined)[] =>
   [...rows.range("key", { from: keyOf(from), to: keyOf(to) })].map(([key]) => key[0]);
 
-test("WriteBuffer reads stay correct across appends, removals, partial commits and full commits", () => {
+test("WriteBuffer reads stay correct across appends, removals, partial commits and full commits", async () => {
   const steps = fc.constantFrom("append", "append", "append", "remove", "ahead", "commit");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(steps, fc.nat(20)), { maxLength: 60, size: "max" }), (actions) => {
       const engine = new MemoryEngine();
       const buffer = new WriteBuffer(engine);

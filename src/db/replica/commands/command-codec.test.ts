@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../../../test/support/seeded-properties.ts";
 import { command as storeCommand } from "../../../../test/db/mvcc/arbitraries.ts";
 import { type Command, MemoryEngine, type RangeRequest, type RequestOp, Store } from "../../mvcc/index.ts";
@@ -32,8 +32,8 @@ const clusterCommand: fc.Arbitrary<ClusterCommand> = fc.oneof(
   }),
 );
 
-test("cluster commands survive an encoding round trip", () => {
-  fc.assert(
+test("cluster commands survive an encoding round trip", async () => {
+  await fc.assert(
     fc.property(id, clusterCommand, (proposal, command) => {
       const bytes = encodeProposal(proposal, command);
       assert.equal(described(decodeProposal(bytes)), described(command));
@@ -42,8 +42,8 @@ test("cluster commands survive an encoding round trip", () => {
   );
 });
 
-test("store commands survive an encoding round trip, apart from default values", () => {
-  fc.assert(
+test("store commands survive an encoding round trip, apart from default values", async () => {
+  await fc.assert(
     fc.property(id, storeCommand, (proposal, command) => {
       const found = decodeProposal(encodeProposal(proposal, command));
       assert.equal(described(found && withDefaults(found)), described(withDefaults(command)));
@@ -51,8 +51,8 @@ test("store commands survive an encoding round trip, apart from default values",
   );
 });
 
-test("applying a decoded command has the same effect as applying the original", () => {
-  fc.assert(
+test("applying a decoded command has the same effect as applying the original", async () => {
+  await fc.assert(
     fc.property(fc.array(storeCommand, { maxLength: 30 }), (commands) => {
       const [direct, decoded] = [new Store(new MemoryEngine()), new Store(new MemoryEngine())];
       for (const [number, command] of commands.entries()) {
@@ -82,13 +82,13 @@ test("commands with large values or many operations survive an encoding round tr
   }
 });
 
-test("decodeProposal rejects truncated input, and never throws on corrupt or random bytes", () => {
+test("decodeProposal rejects truncated input, and never throws on corrupt or random bytes", async () => {
   const damaged = fc.tuple(
     fc.oneof(storeCommand, clusterCommand),
     fc.array(fc.tuple(fc.nat(200), fc.nat(255))),
     fc.nat(200),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(damaged, ([command, changes, cut]) => {
       const bytes = encodeProposal({ member: 1n, incarnation: 2, number: 3 }, command).slice();
       for (const [at, byte] of changes) if (at < bytes.length) bytes[at] = byte;
@@ -98,7 +98,7 @@ test("decodeProposal rejects truncated input, and never throws on corrupt or ran
       assert.ok(rest === undefined || rest.type === "txn");
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => decodeProposal(bytes) === undefined || bytes[0] === 1),
   );
 });

@@ -72,8 +72,4 @@ export type ClusterResult =
 
 /** The result of any command, or the reason for rejecting it. */
 export type MemberCommandResult =
-  | CommandResult
-  | Refused
-  | ClusterResult
-  | AuthResult
-  | { readonly refused: ClusterRefusal | AuthRefusal };
+  CommandResult | Refused | ClusterResult | AuthResult | { readonly refused: ClusterRefusal | AuthRefusal };

@@ -19,8 +19,7 @@ interface ResignationFacts {
 
 /** "stay" does nothing for now. "give-up" ends the attempt to resign, because all transfers have failed. */
 type ResignationStep =
-  | { readonly type: "stay" | "step-down" | "give-up" }
-  | { readonly type: "transfer"; readonly to: NodeId };
+  { readonly type: "stay" | "step-down" | "give-up" } | { readonly type: "transfer"; readonly to: NodeId };
 
 /**
  * Returns the leader's next step. A leadership transfer is tried first, because it avoids an election timeout. If the

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../../../test/support/seeded-properties.ts";
 import { LeaseClock } from "./lease-clock.ts";
 
@@ -17,14 +17,14 @@ test("a new leader resets each lease to its full TTL, or to its checkpointed rem
   assert.equal(clock.expiryOf(2n), undefined, "a lease that is being revoked cannot be renewed");
 });
 
-test("LeaseClock expires leases in deadline order across grants, renewals and revocations", () => {
+test("LeaseClock expires leases in deadline order across grants, renewals and revocations", async () => {
   const step = fc.oneof(
     fc.record({ type: fc.constant("grant" as const), lease: fc.bigInt({ min: 1n, max: 30n }), ttl: fc.nat(50) }),
     fc.record({ type: fc.constant("renew" as const), lease: fc.bigInt({ min: 1n, max: 30n }), ttl: fc.nat(50) }),
     fc.record({ type: fc.constant("revoke" as const), lease: fc.bigInt({ min: 1n, max: 30n }) }),
     fc.record({ type: fc.constant("wait" as const), duration: fc.nat(40), most: fc.integer({ min: 1, max: 5 }) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
       const clock = new LeaseClock([], { now: 0, graceMs: 0 });
       const model = new Map<bigint, number>();

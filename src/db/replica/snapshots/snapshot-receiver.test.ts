@@ -65,7 +65,7 @@ test("SnapshotReceiver withholds acknowledgements while the disk is behind, and 
   const chunks = chunksOfStore();
   const acknowledged: number[] = [];
   let unflushed = 0;
-  for (let sequence = 0; sequence < chunks.length; ) {
+  for (let sequence = 0; sequence < chunks.length;) {
     const head = { type: "StoreChunk", from: "b", to: "a", term: 1, stream: 1, appliedIndex: KEYS } as const;
     const chunk = chunks[sequence] ?? new Uint8Array(0);
     const message: StoreChunk = { ...head, sequence, chunk, isLast: sequence === chunks.length - 1 };

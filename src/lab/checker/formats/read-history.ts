@@ -32,8 +32,7 @@ export interface MalformedHistory {
 
 /** A parsed history, or a parse error. */
 export type ReadHistoryResult =
-  | { readonly kind: "history"; readonly history: RecordedHistory }
-  | ({ readonly kind: "malformed" } & MalformedHistory);
+  { readonly kind: "history"; readonly history: RecordedHistory } | ({ readonly kind: "malformed" } & MalformedHistory);
 
 /** Parses a history, detecting the format from its first lines. Malformed input is returned, not thrown. */
 export function readHistory(text: string): ReadHistoryResult {

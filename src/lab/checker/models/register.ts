@@ -11,8 +11,7 @@ export type RegisterInput = { readonly kind: "read" } | { readonly kind: "write"
 
 /** An operation on a compare-and-set register. `cas` writes `to` if the value is `from`. */
 export type CasRegisterInput =
-  | RegisterInput
-  | { readonly kind: "cas"; readonly from: CellValue; readonly to: CellValue };
+  RegisterInput | { readonly kind: "cas"; readonly from: CellValue; readonly to: CellValue };
 
 /** The result of a read, or undefined for a write. */
 export type RegisterOutput = CellValue;

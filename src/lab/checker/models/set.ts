@@ -7,8 +7,7 @@ import { type CellValue, describeValue } from "./cell-value.ts";
 
 /** An operation on a set. */
 export type SetInput =
-  | { readonly kind: "add" | "remove" | "contains"; readonly element: CellValue }
-  | { readonly kind: "read" };
+  { readonly kind: "add" | "remove" | "contains"; readonly element: CellValue } | { readonly kind: "read" };
 
 /**
  * A read returns the elements in any order, and `contains` returns a boolean. An add or remove may return a boolean

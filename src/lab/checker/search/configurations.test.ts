@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ConfigurationSet } from "./configurations.ts";
 
 const SEED = Number(process.env["KEELSON_SEED"] ?? 20260718);
 
-test("ConfigurationSet reports each configuration as new exactly once during a random walk", () => {
+test("ConfigurationSet reports each configuration as new exactly once during a random walk", async () => {
   const closed = 70;
   const open = 40;
   const toggle = fc.record({
@@ -18,7 +18,7 @@ test("ConfigurationSet reports each configuration as new exactly once during a r
     state: fc.integer({ min: 0, max: 2 }),
   });
   let repeats = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(toggle, { minLength: 50, maxLength: 200 }), (walk) => {
       const set = new ConfigurationSet({ closed, open, wordsMax: 1 << 20 });
       const placed = { closed: new Set<number>(), open: new Set<number>() };

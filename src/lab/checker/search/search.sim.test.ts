@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { checkHistory } from "../check.ts";
 import type { Operation } from "../history.ts";
 import type { Model } from "../model.ts";
@@ -138,14 +138,14 @@ const keyValueSteps: fc.Arbitrary<{ readonly input: KeyValueInput; readonly outp
 );
 
 /** Compares the two checkers on many histories, and asserts that both verdicts occur frequently. */
-function compare<State, Input, Output>(options: {
+async function compare<State, Input, Output>(options: {
   readonly model: Model<Input, Output>;
   readonly steps: fc.Arbitrary<{ readonly input: Input; readonly output: Output }>;
   readonly initial: State;
   readonly semantics: Semantics<State, Input, Output>;
-}): void {
+}): Promise<void> {
   const counts = { linearizable: 0, "not-linearizable": 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(histories(options.steps), (history) => {
       const expected = bruteForce(history, options) ? "linearizable" : "not-linearizable";
       const result = checkHistory({ model: options.model, history });
@@ -195,8 +195,8 @@ function checkViolations<State, Input, Output>(
   }
 }
 
-test("the checker agrees with brute force on compare-and-set register histories", () => {
-  compare<unknown, CasRegisterInput, CasRegisterOutput>({
+test("the checker agrees with brute force on compare-and-set register histories", async () => {
+  await compare<unknown, CasRegisterInput, CasRegisterOutput>({
     model: casRegisterModel({ initial: 1 }),
     steps: casSteps,
     initial: 1,
@@ -204,8 +204,8 @@ test("the checker agrees with brute force on compare-and-set register histories"
   });
 });
 
-test("per-key checking agrees with brute force on the whole key-value store", () => {
-  compare<Readonly<Record<string, string>>, KeyValueInput, KeyValueOutput>({
+test("per-key checking agrees with brute force on the whole key-value store", async () => {
+  await compare<Readonly<Record<string, string>>, KeyValueInput, KeyValueOutput>({
     model: keyValueModel({ absent: "" }),
     steps: keyValueSteps,
     initial: {},
@@ -213,7 +213,7 @@ test("per-key checking agrees with brute force on the whole key-value store", ()
   });
 });
 
-test("a model built with modelOf agrees with brute force", () => {
+test("a model built with modelOf agrees with brute force", async () => {
   const model = modelOf<readonly string[], KeyValueInput, KeyValueOutput>({
     name: "whole store",
     initialState: [],
@@ -233,7 +233,7 @@ test("a model built with modelOf agrees with brute force", () => {
     describe: ({ input }) => input.kind,
     describeState: (state) => state.join(),
   });
-  compare<Readonly<Record<string, string>>, KeyValueInput, KeyValueOutput>({
+  await compare<Readonly<Record<string, string>>, KeyValueInput, KeyValueOutput>({
     model,
     steps: keyValueSteps,
     initial: {},

@@ -43,7 +43,7 @@ export async function recordCompactions({ run, evidence, counts }: RunStage): Pr
 export async function disturbCompaction(stage: RunStage, retentionMs: number): Promise<void> {
   const { run } = stage;
   const random = run.random("retention/faults");
-  for (const endsAt = run.nowMs + PERIODS * retentionMs; run.nowMs < endsAt; ) {
+  for (const endsAt = run.nowMs + PERIODS * retentionMs; run.nowMs < endsAt;) {
     await run.sleep(random.float() * retentionMs);
     if (random.chance(0.3)) {
       await stage.tryCall(transferLeadership(stage, random));

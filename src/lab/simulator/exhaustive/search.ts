@@ -178,7 +178,7 @@ class Search {
   /** Adds the responses to all messages that do not change their receiver's state, until a fixed point is reached. */
   #withAnswers({ replicas, at, messages }: Pick<State, "replicas" | "at" | "messages">): bigint {
     let all = messages;
-    for (let before = -1n; before !== all; ) {
+    for (let before = -1n; before !== all;) {
       before = all;
       for (const replica of replicas) {
         for (const { bit, sent } of this.#transitionsOf(replica, { messages: all, at }).answers)

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../../../test/support/seeded-properties.ts";
 import { HeaderBlockError, HeaderDecoder } from "./decoder.ts";
 import { encodeHeaders } from "./encoder.ts";
@@ -111,8 +111,8 @@ const blocks = fc.array(
   }),
 );
 
-test("HPACK fields round-trip in every representation while the dynamic table is resized", () => {
-  fc.assert(
+test("HPACK fields round-trip in every representation while the dynamic table is resized", async () => {
+  await fc.assert(
     fc.property(blocks, (sent) => {
       const [encoder, decoder] = [new AnyEncoder(), new HeaderDecoder({ listBytesMax: 100_000 })];
       for (const { size, fields } of sent) {
@@ -124,9 +124,9 @@ test("HPACK fields round-trip in every representation while the dynamic table is
   );
 });
 
-test("encodeHeaders never adds entries to the dynamic table", () => {
+test("encodeHeaders never adds entries to the dynamic table", async () => {
   const decoder = new HeaderDecoder({ listBytesMax: 100_000 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyField), (fields) => {
       assert.deepEqual(lines(decoder.decode(encodeHeaders(fields))), lines(fields));
     }),
@@ -134,8 +134,8 @@ test("encodeHeaders never adds entries to the dynamic table", () => {
   assert.throws(() => decoder.decode(hex("be")), HeaderBlockError, "the dynamic table is empty");
 });
 
-test("the HPACK decoder decodes arbitrary bytes or throws HeaderBlockError", () => {
-  fc.assert(
+test("the HPACK decoder decodes arbitrary bytes or throws HeaderBlockError", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 100 })), (received) => {
       const decoder = new HeaderDecoder({ listBytesMax: 1000 });
       try {

@@ -69,7 +69,7 @@ export class RandomWrites {
     if (random.chance(0.02)) return this.deleteMany(random.pick(TABLES));
     const count = random.integer({ from: 1, to: random.chance(0.01) ? 8000 : shape.writesPerCommitMax });
     const writes: Write[] = [];
-    for (let bytes = 0; writes.length < count && bytes < COMMIT_BYTES; ) {
+    for (let bytes = 0; writes.length < count && bytes < COMMIT_BYTES;) {
       const write = this.nextWrite(writes);
       writes.push(write);
       bytes += write.value?.length ?? 0;

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { create, type DescMessage, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeIds } from "../headers.ts";
 import "../../../../../test/support/seeded-properties.ts";
 import { header, keyValue, number } from "../../../../../test/db/api/arbitraries.ts";
@@ -94,8 +94,8 @@ function opMessage({ type, response }: ResponseOp): Of<typeof ResponseOpSchema> 
   return { response: { case: "responseDeleteRange", value } };
 }
 
-test("chunked DeleteRange and Txn responses match the reference encoding in protobuf and JSON", () => {
-  fc.assert(
+test("chunked DeleteRange and Txn responses match the reference encoding in protobuf and JSON", async () => {
+  await fc.assert(
     fc.property(header, number, records, (numbers, deleted, prevKvs) => {
       assertEncodes(
         DeleteRangeResponseSchema,
@@ -108,7 +108,7 @@ test("chunked DeleteRange and Txn responses match the reference encoding in prot
       );
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(header, txn, (numbers, result) => {
       assertEncodes(TxnResponseSchema, runAllSteps(encodeTxn(result, numbers)), txnMessage(result, numbers));
     }),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../../../../test/support/seeded-properties.ts";
 import type { WatcherEvent, WatchResponse } from "../../../mvcc/index.ts";
 import { batchResponses } from "./watch-batches.ts";
@@ -24,10 +24,10 @@ const other = fc.constantFrom<WatchResponse>(
   { type: "compacted", watchId: 1, compactRevision: 1 },
 );
 
-test("watch batching preserves each watcher's events, and their order relative to other responses", () => {
+test("watch batching preserves each watcher's events, and their order relative to other responses", async () => {
   const responses = fc.array(fc.oneof({ weight: 8, arbitrary: events }, other), { maxLength: 60, size: "max" });
   let joinedOnes = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(responses, (drawn) => {
       const given = drawn.map(
         (one, at): WatchResponse =>

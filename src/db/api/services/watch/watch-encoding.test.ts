@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { create, toBinary } from "@bufbuild/protobuf";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import "../../../../../test/support/seeded-properties.ts";
 import { header, id, keyValue } from "../../../../../test/db/api/arbitraries.ts";
 import { WatchResponseSchema } from "../../../../protocol/etcd/proto/index.ts";
@@ -9,11 +9,11 @@ import { messagePrefixOf } from "../../../../protocol/http2/index.ts";
 import type { WatcherEvent } from "../../../mvcc/index.ts";
 import { eventsMessage, WatchEncoder, watchIdOf } from "./watch-encoding.ts";
 
-test("WatchEncoder produces the same bytes as the protobuf library", () => {
+test("WatchEncoder produces the same bytes as the protobuf library", async () => {
   const event = fc
     .tuple(fc.constantFrom("put" as const, "delete" as const), keyValue, fc.option(keyValue, { nil: undefined }))
     .map(([type, kv, prevKv]): WatcherEvent => ({ type, kv, ...(prevKv && { prevKv }) }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(header), fc.array(id), fc.array(fc.array(event)), (headers, ids, lists) => {
       // The same events under every header, and for every id: what they share is encoded once.
       const all = headers.flatMap((numbers) =>
