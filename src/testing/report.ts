@@ -148,7 +148,7 @@ function loadingFlags(execArgv: readonly string[]): string[] {
   const flags = execArgv.map((word, at) =>
     LOADING_FLAG.exec(word)?.[0] === word ? `${word}=${execArgv[at + 1]}` : word,
   );
-  return [...new Set(flags.filter((flag) => LOADING_FLAG.test(flag) || flag === "--experimental-transform-types"))];
+  return [...new Set(flags.filter((flag) => LOADING_FLAG.test(flag)))];
 }
 
 function timeText(ms: number): string {

@@ -72,6 +72,23 @@ describe("apps", () => {
       assert.deepEqual(offsets, [-3000, 0]);
     }));
 
+  test("Temporal reads the same virtual clock as Date, in the time zone that it is given", () =>
+    passes(async (run) => {
+      await run.sleep(1500);
+      const { Now } = Temporal;
+      const expected = Temporal.Instant.fromEpochMilliseconds(Date.now());
+      assert.equal(String(Now.instant()), String(expected));
+      for (const zone of [undefined, "Asia/Tokyo"]) {
+        const zoned = expected.toZonedDateTimeISO(zone ?? Now.timeZoneId());
+        assert.deepEqual(
+          [Now.zonedDateTimeISO(zone), Now.plainDateTimeISO(zone), Now.plainDateISO(zone), Now.plainTimeISO(zone)].map(
+            String,
+          ),
+          [zoned, zoned.toPlainDateTime(), zoned.toPlainDate(), zoned.toPlainTime()].map(String),
+        );
+      }
+    }));
+
   test("a paused or crashed app has no effects even if a shared promise wakes it", () =>
     passes(async (run) => {
       const shared = Promise.withResolvers<void>();

@@ -1,4 +1,5 @@
-// Makes Date, performance.now, process.hrtime and process.uptime use virtual time. Clock faults affect only Date.
+// Makes Date, Temporal, performance.now, process.hrtime and process.uptime use virtual time. Clock faults affect only
+// Date and Temporal.
 import { currentIncarnation, EPOCH_MS, type Incarnation } from "../incarnation.ts";
 import type { Patches } from "./patches.ts";
 
@@ -25,6 +26,22 @@ export function replaceClocks(patches: Patches): void {
   // Libraries recognize a date by `date.constructor === Date`.
   patches.define(Date.prototype, "constructor", { value, writable: true });
   patches.define(globalThis, "Date", { value, writable: true });
+  // Node can be built without Temporal.
+  if (typeof Temporal !== "undefined") replaceTemporalNow(patches);
+}
+
+function replaceTemporalNow(patches: Patches): void {
+  const { Now, Instant } = Temporal;
+  const instant = (incarnation: Incarnation) => Instant.fromEpochMilliseconds(incarnation.wallMs());
+  const zoned = (incarnation: Incarnation, zone: Temporal.TimeZoneLike = Now.timeZoneId()) =>
+    instant(incarnation).toZonedDateTimeISO(zone);
+  patches.replaceInSimulation(Now, "instant", instant);
+  patches.replaceInSimulation(Now, "zonedDateTimeISO", zoned);
+  patches.replaceInSimulation(Now, "plainDateTimeISO", (incarnation, zone) =>
+    zoned(incarnation, zone).toPlainDateTime(),
+  );
+  patches.replaceInSimulation(Now, "plainDateISO", (incarnation, zone) => zoned(incarnation, zone).toPlainDate());
+  patches.replaceInSimulation(Now, "plainTimeISO", (incarnation, zone) => zoned(incarnation, zone).toPlainTime());
 }
 
 function nanosecondsOf(incarnation: Incarnation): number {
