@@ -130,7 +130,7 @@ test("a clone whose own Node cannot run, as on Alpine, uses the one on PATH", ()
   writeFileSync(own, "#!/no/such/loader\n", { mode: 0o755 });
   const good = path.join(clone, "good");
   mkdirSync(good);
-  writeFileSync(path.join(good, "node"), '#!/bin/sh\n[ "$1" = --version ] && echo v24.0.0 || echo "ran $*"\n', {
+  writeFileSync(path.join(good, "node"), '#!/bin/sh\n[ "$1" = --version ] && echo v26.0.0 || echo "ran $*"\n', {
     mode: 0o755,
   });
   const { status, stdout, stderr } = run("/bin/sh", [path.join(clone, "bin", "keelson"), "--help"], { PATH: good });
@@ -142,7 +142,7 @@ test("the packaged launcher caches the Node version check, unless the binary cha
   const home = temporaryDirectory();
   cpSync(path.join(root, "bin"), path.join(home, "bin"), { recursive: true });
   const install = (binary: string, seconds: number): void => {
-    const script = `#!/bin/sh\ncase $1 in --version) echo v24.0.0; printf x >>${home}/asked;; -p) echo ${binary};; esac\n`;
+    const script = `#!/bin/sh\ncase $1 in --version) echo v26.0.0; printf x >>${home}/asked;; -p) echo ${binary};; esac\n`;
     writeFileSync(path.join(home, "node"), script, { mode: 0o755 });
     utimesSync(path.join(home, "node"), seconds, seconds);
   };
@@ -176,7 +176,7 @@ function bundledClone(): { readonly clone: string; readonly ran: (clone: string)
   ])
     mkdirSync(path.join(clone, directory), { recursive: true });
   for (const file of ["src/a.ts", "src/b.ts", "scripts/bundle/main.mjs"]) writeFileSync(path.join(clone, file), "");
-  const node = '#!/bin/sh\n[ "$1" = --version ] && echo v24.0.0 || echo "$1"\n';
+  const node = '#!/bin/sh\n[ "$1" = --version ] && echo v26.0.0 || echo "$1"\n';
   writeFileSync(path.join(clone, "node_modules/node/bin/node"), node, { mode: 0o755 });
   writeFileSync(path.join(clone, "node_modules/bundle/keelson.mjs"), "");
   writeFileSync(path.join(clone, "node_modules/.keelson-bundle"), `node_modules/bundle/keelson.mjs ${clone}\n`);
