@@ -82,7 +82,7 @@ const STRING_FORMAT_METHODS = /(?<=\$constructor\("ZodString",[^}]*\}, \{).*?(?=
 
 /**
  * zod imports its utilities through a re-exported namespace, from which esbuild cannot remove unused functions. Nor can
- * esbuild remove the string formats, which scenario files don't use.
+ * esbuild remove the string formats, which scenario files don't use, or the schema compiler, which the page disables.
  */
 const withoutUnusedZodUtilities: Plugin = {
   name: "without-unused-zod-utilities",
@@ -91,6 +91,7 @@ const withoutUnusedZodUtilities: Plugin = {
       contents: readFileSync(file, "utf8")
         .replace('import { util } from "../core/index.js"', 'import * as util from "../core/util.js"')
         .replace(STRING_FORMAT_METHODS, "")
+        .replace("core.$ZodObjectJIT.init", "core.$ZodObject.init")
         .replaceAll("core.util.", "util."),
     }));
   },
