@@ -94,3 +94,25 @@ test("auto-compaction runs even if the member stops right after its first write"
     assert.equal(hosted.member.watchable.store.compactRevision, run);
   }
 });
+
+test("a failed compaction causes a warning, unless the member is stopping", async (t) => {
+  await using hosted = await memberInMemory();
+  const { member } = hosted;
+  await member.execute({ type: "put", request: { key: Buffer.from("a"), value: Buffer.from("") } });
+  const failure = Promise.reject(new Error("server stopped"));
+  t.mock.method(member, "execute", () => failure);
+  for (const isStopping of [false, true]) {
+    const every = t.mock.fn<Clock["every"]>(() => ({ cancel() {} }));
+    const warn = t.mock.fn();
+    const compaction = startAutoCompaction(member, {
+      setting: { mode: "revision", revisions: 1 },
+      notes: { read: () => undefined, write: () => Promise.resolve() },
+      clock: { ...systemClock, every },
+      log: { info() {}, warn },
+    });
+    every.mock.calls[0]?.arguments[1]();
+    if (isStopping) compaction?.cancel();
+    await assert.rejects(failure);
+    assert.equal(warn.mock.callCount(), isStopping ? 0 : 1);
+  }
+});

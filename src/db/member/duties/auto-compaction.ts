@@ -115,13 +115,15 @@ export function startAutoCompaction(
   }
   const openedRevision = member.watchable.store.revision;
   policy(openedRevision); // takes the first sample
+  let isCancelled = false;
   const check = (): void => {
     const { store } = member.watchable;
     const revision = policy(store.revision);
     const isDue = revision > 0 && revision > store.compactRevision;
     if (!isDue || member.leader !== member.memberId) return;
-    const warn = (error: unknown): void =>
-      log.warn({ revision, error: String(error) }, "cannot compact the revision history");
+    const warn = (error: unknown): void => {
+      if (!isCancelled) log.warn({ revision, error: String(error) }, "cannot compact the revision history");
+    };
     member.execute({ type: "compact", revision, by: "cluster" }).then((result) => {
       if ("refused" in result) warn(result.refused);
       else log.info({ revision }, "compacted the revision history");
@@ -136,6 +138,7 @@ export function startAutoCompaction(
   });
   return {
     cancel() {
+      isCancelled = true;
       timer.cancel();
       stopListening();
     },
