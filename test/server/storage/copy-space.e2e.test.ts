@@ -85,13 +85,17 @@ test("a backup that exceeds the free space uses less than half of it, but one th
     16,
     `
     const { SnapshotFile } = await import("./src/client/snapshot-file.ts");
-    const save = async (bytes) => {
-      const file = await SnapshotFile.create({ file: dir + "/backup", part: dir + "/part" });
+    const create = () => SnapshotFile.create({ file: dir + "/backup", part: dir + "/part" });
+    const save = async (file, bytes) => {
       file.expectSize(bytes);
       while (file.bytes < bytes) await file.write(new Uint8Array(32_768));
     };
-    await assert.rejects(save(20 * MIB), SHORTAGE);
+    const tooLarge = await create();
+    await assert.rejects(save(tooLarge, 20 * MIB), SHORTAGE);
     assert.equal(Math.floor(freeBytes(dir) / MIB), 8);
-    await save(15 * MIB);`,
+    await tooLarge.close();
+    const fitting = await create();
+    await save(fitting, 15 * MIB);
+    await fitting.close();`,
   );
 });
