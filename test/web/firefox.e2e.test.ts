@@ -8,7 +8,6 @@ import { type ServedSite, serveSite } from "../../src/cli/site/index.ts";
 import { Client } from "../../src/client/index.ts";
 import { election } from "../../web/playground/lessons/election.ts";
 import { DevProcess } from "../support/cluster/dev-process.ts";
-import { eventually } from "../support/eventually.ts";
 import { ROOT } from "../support/repository.ts";
 import { runKeelson } from "../support/run-program.ts";
 import { skipWithout } from "../support/system-programs.ts";
@@ -65,7 +64,7 @@ test("Firefox: the web UI downloads a backup that can be restored", { skip }, as
   await firefox.find(showing("button", "precious"));
   await clickButton("Back up");
   await clickButton("Download");
-  const file = await eventually("the download completes", () => firefox.downloads[0] ?? false);
+  const file = await firefox.download();
   assert.match(path.basename(file), /^m1-\d+\.db$/);
   assert.ok(readFileSync(file).includes("must be in the backup"));
   // A restore checks the hash at the end of the file.

@@ -1,7 +1,7 @@
 // Drives headless Firefox through WebDriver BiDi. Playwright needs its own patched build of Firefox, and its BiDi mode
 // sends commands that Debian's Firefox does not know.
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { readdirSync, statSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { WebSocket } from "ws";
 import { eventually } from "../support/eventually.ts";
@@ -19,7 +19,7 @@ type BidiMessage =
   | { readonly type: "error"; readonly id: number; readonly error: string; readonly message: string }
   | {
       readonly type: "event";
-      readonly params: { readonly level?: string; readonly text?: string; readonly filepath?: string };
+      readonly params: { readonly level?: string; readonly text?: string };
     };
 
 /** A reference to an element of the page. */
@@ -31,8 +31,7 @@ interface Element {
 export class Firefox {
   /** The uncaught exceptions and console errors of all pages. */
   readonly errors: string[] = [];
-  /** The paths of the completed downloads. */
-  readonly downloads: string[] = [];
+  readonly #downloads: string;
   readonly #program: RunningProgram;
   readonly #socket: WebSocket;
   readonly #pending = new Map<number, PromiseWithResolvers<unknown>>();
@@ -42,10 +41,11 @@ export class Firefox {
   /** Starts a browser with an empty profile that can reach only IP addresses. The caller must close it. */
   static async launch(): Promise<Firefox> {
     const profile = temporaryDirectory();
+    const downloads = temporaryDirectory();
     const preferences = {
       "network.dns.disabled": true,
       "browser.download.folderList": 2,
-      "browser.download.dir": temporaryDirectory(),
+      "browser.download.dir": downloads,
     };
     const lines = Object.entries(preferences).map(
       ([name, value]) => `user_pref("${name}", ${JSON.stringify(value)});\n`,
@@ -53,16 +53,22 @@ export class Firefox {
     writeFileSync(path.join(profile, "user.js"), lines.join(""));
     const flags = ["--headless", "--no-remote", "--profile", profile, "--remote-debugging-port=0"];
     const program = new RunningProgram("firefox-esr", flags, { env: { HOME: profile } });
-    await program.prints(LISTENING, { on: "stderr" });
-    const socket = new WebSocket(`${LISTENING.exec(program.stderr)?.[1]}/session`);
-    await once(socket, "open");
-    const firefox = new Firefox(program, socket);
-    await firefox.#send("session.new", { capabilities: {} });
-    await firefox.#send("session.subscribe", { events: ["log.entryAdded", "browsingContext.downloadEnd"] });
-    return firefox;
+    try {
+      await program.prints(LISTENING, { on: "stderr" });
+      const socket = new WebSocket(`${LISTENING.exec(program.stderr)?.[1]}/session`);
+      await once(socket, "open");
+      const firefox = new Firefox(program, socket, downloads);
+      await firefox.#send("session.new", { capabilities: {} });
+      await firefox.#send("session.subscribe", { events: ["log.entryAdded"] });
+      return firefox;
+    } catch (error) {
+      await program.stop("SIGTERM");
+      throw error;
+    }
   }
 
-  private constructor(program: RunningProgram, socket: WebSocket) {
+  private constructor(program: RunningProgram, socket: WebSocket, downloads: string) {
+    this.#downloads = downloads;
     this.#program = program;
     this.#socket = socket;
     socket.on("message", (text) => this.#receive(JSON.parse(String(text))));
@@ -111,6 +117,17 @@ export class Firefox {
     await this.#send("input.setFiles", { context: this.#tab, element, files: [file] });
   }
 
+  /** Waits for the only download, and returns its path. Firefox 140 has no event for this. */
+  download(): Promise<string> {
+    return eventually("the download completes", () => {
+      // The file stays empty until Firefox moves the partial download over it.
+      const name = readdirSync(this.#downloads).find((each) => !each.endsWith(".part"));
+      if (name === undefined) return false;
+      const file = path.join(this.#downloads, name);
+      return (statSync(file, { throwIfNoEntry: false })?.size ?? 0) > 0 && file;
+    });
+  }
+
   /** Returns a PNG image of the tab. */
   async screenshot(): Promise<Buffer> {
     const { data } = await this.#send<{ data: string }>("browsingContext.captureScreenshot", { context: this.#tab });
@@ -134,9 +151,8 @@ export class Firefox {
 
   #receive(message: BidiMessage): void {
     if (message.type === "event") {
-      const { level, text = "", filepath } = message.params;
+      const { level, text = "" } = message.params;
       if (level === "error") this.errors.push(text);
-      if (typeof filepath === "string") this.downloads.push(filepath);
       return;
     }
     const response = this.#pending.get(message.id);
