@@ -23,6 +23,10 @@ test("a member in a container of 1 GiB frees dead buffers at once", () => {
   assert.ok(flagsUnder(process.versions.v8, 2 ** 30).includes("--no-concurrent-array-buffer-sweeping"));
 });
 
+test("a member with 4 GiB collects less often for large values under this version of V8", () => {
+  assert.ok(flagsUnder(process.versions.v8, 2 ** 32).includes("--external-memory-accounted-in-global-limit"));
+});
+
 test("on Bun and Deno, scheduling work never measures the heap", () => {
   const measurementsOn = (runtime: string): string => {
     const program = `const v8 = require("node:v8"), measure = v8.getHeapStatistics;
