@@ -42,6 +42,8 @@ const ENVIRONMENT = {
 
 /** False if machines can be created here, else the reason to skip a test. */
 export function skipWithoutNamespaces(): string | false {
+  if (/^\/(etc|run|var)\//.test(KEELSON))
+    return "needs a clone outside /etc, /run and /var, which the machines replace";
   const [program = "", ...words] = NEW_NETWORK;
   const probe = `${NEW_HUB} && ip link add name cable type veth\n${MACHINE_SETUP}\nkeelson --version`;
   const { status } = spawnSync(program, [...words, "--mount", "sh", "-ec", probe], { env: ENVIRONMENT });

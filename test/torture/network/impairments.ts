@@ -3,7 +3,7 @@
 //
 // Packets are filtered at the receiver. A rule at the sender would report the loss to the sender's TCP stack, which a
 // real network doesn't do.
-import { cableOf, failureOnHub } from "../../support/cluster/machines.ts";
+import { cableOf, failureOnHub, skipWithoutNamespaces } from "../../support/cluster/machines.ts";
 import type { Host, Hosts } from "./hosts.ts";
 
 /** One direction between two hosts. */
@@ -32,7 +32,8 @@ export function whyNoHosts(): string | undefined {
     ${limitRate("cable", 1)}
     ${addTable("probe", "input", [`add @known { ${FLOW} }`, NOT_LOCAL, RESET])}`);
   const needs = "needs Linux, root or user namespaces, and on Debian: apt-get install util-linux iproute2 nftables";
-  return failure === undefined ? undefined : `${needs} (${failure})`;
+  if (failure !== undefined) return `${needs} (${failure})`;
+  return skipWithoutNamespaces() || undefined;
 }
 
 /** The impairments of one fault. */
