@@ -18,7 +18,8 @@ x-member: &member
   depends_on:
     secret: { condition: service_completed_successfully }
   healthcheck:
-    test: [CMD, node, --eval, "fetch('http://127.0.0.1:2379/readyz').then(({ ok }) => process.exit(ok ? 0 : 1))"]
+    # Not fetch, whose startup costs much more CPU time.
+    test: [CMD, node, --eval, "http.get('http://127.0.0.1:2379/readyz', ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1))"]
     interval: 10s
     timeout: 10s
     start_period: 1m
