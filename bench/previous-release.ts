@@ -7,7 +7,7 @@ import { ROOT } from "../test/support/repository.ts";
 import { bundlePackage } from "./bundles.ts";
 import { fail } from "./command-line.ts";
 
-export const PREVIOUS_RELEASE = { version: "0.7.1", commit: "51d50347" } as const;
+export const PREVIOUS_RELEASE = { version: "0.8.0", commit: "b6ccd3cf" } as const;
 
 /**
  * Checks out and bundles a release, so that it runs as it was shipped. Returns the directory. The release gets a copy of

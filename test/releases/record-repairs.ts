@@ -44,13 +44,15 @@ export async function recordRepairs(place: Parameters<typeof keelson>[1]): Promi
   const repairedKeys = await post(healthy, READ_ALL);
 
   // A member with a diverged log serves no reads, so the release recovers a copy of `forked` to list its keys.
+  // The recovery raises the revision, which must therefore be read first.
   await Promise.all(cluster.members.map((each) => each.kill()));
   rmSync(member.dataDir, { recursive: true });
   cpSync(forkedDirectory, member.dataDir, { recursive: true });
+  const revision = keelson(["snapshot", "revision", member.dataDir], place).match(/revision (\d+)/)?.[1];
   member.addFlags("--force-new-cluster");
   await cluster.startMembers([member]);
   return {
-    keys: { forked: await post(member, READ_ALL), repaired: repairedKeys },
+    keys: { forked: { ...(await post(member, READ_ALL)), revision }, repaired: repairedKeys },
     formerIds: { forked, damaged, removed },
     recordedAtMs: Date.now(),
   };

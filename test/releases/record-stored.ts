@@ -88,6 +88,7 @@ export async function recordStoredFiles(release: Release, checkout: string): Pro
       repairs: await recordRepairs(place),
     }),
     ...(version >= 7 && { sqliteWal: await recordSqliteWal(place, version) }),
+    ...(has("src/db/replica/cluster/history-id.ts") && { historyId: await recordHistoryId(place) }),
   };
   if (version >= 6) await replaceBootIds(place);
   if (has("src/course/steps")) recordSteps(place);
@@ -179,6 +180,15 @@ async function recordSqliteWal({ checkout, directory }: Place, version: number):
   if (reusesWal && !hasStaleWalFrames(member.dataDir))
     throw new Error("the writes have overwritten all stale frames in SQLite's WAL; record again on an idle machine");
   return store;
+}
+
+/** Backs up a member of a cluster of three, and returns its history ID. Requires the files of `recordRepairs`. */
+async function recordHistoryId({ checkout, directory }: Place): Promise<string> {
+  keelson(["snapshot", "save", "repaired.db", "--data-dir=repaired"], { checkout, directory });
+  const { readOrigin } = await importFrom<typeof import("../../src/server/index.ts")>(checkout, "server/index.ts");
+  const origin = readOrigin(path.join(directory, "repaired.db"));
+  if (typeof origin === "string" || origin.historyId === undefined) throw new Error("the backup has no history ID");
+  return String(origin.historyId);
 }
 
 /** Reads the whole store. `rootToken` is undefined if authentication is disabled. */

@@ -11,6 +11,7 @@ import { NODE_FILES } from "../../src/db/adapters/files/index.ts";
 import { REVISION_BUMP } from "../../src/db/replica/index.ts";
 import { open } from "../../src/embedded/index.ts";
 import { dataLayout, readIdentity, recentRepairs } from "../../src/server/identity/index.ts";
+import { readOrigin } from "../../src/server/index.ts";
 import { fetchText } from "../support/cluster/auto-cluster.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { freePorts } from "../support/cluster/ports.ts";
@@ -92,7 +93,7 @@ for (const release of RELEASES) {
     const directory = temporaryDirectory();
     execFileSync("tar", ["-xzf", fixtureOf(release, "stored.tar.gz"), "-C", directory]);
     const answers: Answers = JSON.parse(readFileSync(path.join(directory, "answers.json"), "utf8"));
-    const { store, tokens, barredLeases, remainingLeaseSeconds, repairs, exported, sqliteWal } = answers;
+    const { store, tokens, barredLeases, remainingLeaseSeconds, repairs, exported, sqliteWal, historyId } = answers;
     const run = (...words: readonly string[]): string => keelson(words, { checkout: ROOT, directory });
 
     const start = async (t: TestContext, name: string, flags: readonly string[]): Promise<MemberProcess> => {
@@ -175,6 +176,23 @@ for (const release of RELEASES) {
         await assert.rejects(member.ready(), /exited/);
         await member.ended();
         assert.match(member.log, /the store is at entry \d+ of the log, but had been durable at \d+/);
+      });
+    }
+
+    if (historyId !== undefined) {
+      cpSync(path.join(directory, "repaired"), path.join(directory, "with-history"), { recursive: true });
+      test("a data directory and its backup keep their history ID", () => {
+        run("snapshot", "save", "with-history.db", "--data-dir=with-history");
+        for (const backup of ["repaired.db", "with-history.db"])
+          assert.partialDeepStrictEqual(readOrigin(path.join(directory, backup)), { historyId: BigInt(historyId) });
+      });
+
+      test("identity files keep the default of compaction, and the origin of a restore", () => {
+        const identityOf = (name: string) =>
+          readIdentity(dataLayout({ dataDir: path.join(directory, name), walDir: undefined }).identity);
+        const { clusterId, compactsByDefault } = identityOf("alone") ?? assert.fail("there is no identity");
+        assert.equal(compactsByDefault, true);
+        assert.equal(identityOf("restored")?.restoredFrom, clusterId);
       });
     }
 

@@ -6,6 +6,7 @@
 //   sqlite-wal/                    a data directory whose keys exist only in SQLite's WAL, since 0.6.0; since 0.6.1,
 //                                  that file is reused, and has stale frames behind the valid ones
 //   backup.db                      the backup of `alone`
+//   repaired.db                    the backup of `repaired`, whose cluster has a history ID, since 0.8.0
 //   export.jsonl                   the output of `keelson export`, since 0.5.0 (record-export.ts)
 //   answers.json                   the expected results, as the release reported them (`Answers`)
 //   jwt.key, certs/                only if the release has authentication
@@ -51,6 +52,8 @@ export interface Answers {
   readonly exported?: readonly string[];
   /** Everything in the store of `sqlite-wal`. */
   readonly sqliteWal?: readonly Exchange[];
+  /** The history ID of `repaired` and `repaired.db`, in decimal digits. */
+  readonly historyId?: string;
 }
 
 export interface RepairAnswers {
