@@ -19,7 +19,13 @@ x-member: &member
     secret: { condition: service_completed_successfully }
   healthcheck:
     # Not fetch, whose startup costs much more CPU time.
-    test: [CMD, node, --eval, "http.get('http://127.0.0.1:2379/readyz', ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1))"]
+    test:
+      [
+        CMD,
+        node,
+        --eval,
+        "http.get('http://127.0.0.1:2379/readyz', ({ statusCode }) => process.exit(statusCode === 200 ? 0 : 1))",
+      ]
     interval: 10s
     timeout: 10s
     start_period: 1m
