@@ -60,7 +60,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: shard
-          image: keelson:0.8.0
+          image: keelson:0.9.0
           # Kubernetes itself expands $(JOB_COMPLETION_INDEX), which counts from 0.
           args:
             - simulate

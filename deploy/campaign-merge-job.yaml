@@ -18,7 +18,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: merge
-          image: keelson:0.8.0
+          image: keelson:0.9.0
           args: [merge, /reports/shards, --report=/reports/campaign.json]
           securityContext:
             allowPrivilegeEscalation: false
