@@ -12,7 +12,7 @@ import { temporaryDirectory } from "./support/temporary-directory.ts";
 const TIMEOUT_MS = 900_000;
 const MEMORY_KIB = 4 * 1024 * 1024;
 
-/** The machine's own Node comes first on this PATH, whatever its version. */
+/** The tools of this clone are not on a user's PATH. */
 const USER_PATH = env.PATH.split(path.delimiter)
   .filter((directory) => !directory.includes("node_modules"))
   .join(path.delimiter);
