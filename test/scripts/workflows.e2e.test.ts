@@ -30,7 +30,7 @@ test("the workflows and the scripts of .ci/ pass their linters", {
 async function runWithFakes(workflow: string, job: string, failing = "") {
   const clone = temporaryDirectory();
   cpSync(path.join(ROOT, ".ci"), path.join(clone, ".ci"), { recursive: true });
-  for (const program of ["npm", ".ci/install", ".ci/newest-node"]) {
+  for (const program of ["npm", ".ci/install", ".ci/oldest-node"]) {
     const script = `#!/bin/sh\nset -- ${program} "$@"\necho "ran $*"\n[ "$*" != "$FAILING" ]\n`;
     writeFileSync(path.join(clone, program), script, { mode: 0o755 });
   }
@@ -45,7 +45,7 @@ const SLOW_TESTS = `npm test -- ${slowTiers.map((tier) => `--tier ${tier}`).join
 
 for (const { workflow, job, slowCommands } of [
   { workflow: "test", job: "linux", slowCommands: [`${SLOW_TESTS} --gate --slowest 20`] },
-  { workflow: "nightly", job: "all", slowCommands: [`${SLOW_TESTS} --slowest 999`, ".ci/newest-node"] },
+  { workflow: "nightly", job: "all", slowCommands: [`${SLOW_TESTS} --slowest 999`, ".ci/oldest-node"] },
 ]) {
   test(`the workflow ${workflow} runs the check and every tier, and fails if any step fails`, async () => {
     const commands = [".ci/install", "npm run check", "npm test", ...slowCommands];
