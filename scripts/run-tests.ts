@@ -1,14 +1,16 @@
 // Runs tiers of tests.
 //
-//   node scripts/run-tests.ts [--tier quick|e2e|sim|deploy]... [--gate] [--slowest COUNT] [WORD...]
+//   node scripts/run-tests.ts [--tier quick|e2e|sim|deploy]... [--gate] [--record|--resume] [--slowest COUNT] [WORD...]
 //
 // Words select the files whose path contains one of them. Without --tier, words select from every tier, and no words
 // mean the quick tier. The quick tier runs first. The other tiers run together, to overlap CPU work with waiting.
 // --gate leaves out the suites that are too slow for the CI gate, and lists them if the others pass.
+// --record logs each file's result for this working tree. --resume does so too, and skips the files that have passed.
 import { mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { parseArgs } from "node:util";
 import { isInGate } from "./test-gate.ts";
+import { ResultLog } from "./test-runner/result-log.ts";
 import { runTier } from "./test-runner/run-tier.ts";
 import { jobsOf, SYSTEM_PROGRAMS, TIERS, type Tier, testFiles, tierOf } from "./test-tiers.ts";
 
@@ -18,6 +20,8 @@ const { values, positionals: words } = parseArgs({
   options: {
     tier: { type: "string", multiple: true },
     gate: { type: "boolean", default: false },
+    record: { type: "boolean", default: false },
+    resume: { type: "boolean", default: false },
     slowest: { type: "string", default: "3" },
   },
   allowPositionals: true,
@@ -30,9 +34,15 @@ const unmatched = words.find((word) => !selected.some((file) => file.includes(wo
 if (unmatched !== undefined) fail(`no test file of ${tiers.join(", ")} has ${unmatched} in its path`);
 
 const leftOut = values.gate ? selected.filter((file) => !isInGate(file)) : [];
-const toRun = selected.filter((file) => !leftOut.includes(file));
-if (toRun.length === 0) fail("the gate leaves out every selected file: run them without --gate");
+const required = selected.filter((file) => !leftOut.includes(file));
+if (required.length === 0) fail("the gate leaves out every selected file: run them without --gate");
 if (values.gate) process.env["KEELSON_SHORT_RUN"] = "1";
+
+using log = values.record || values.resume ? new ResultLog(root) : undefined;
+const reused = values.resume ? log?.passed() : undefined;
+const toRun = required.filter((file) => !reused?.has(file));
+if (values.resume)
+  console.log(`resuming: ${required.length - toRun.length} of ${required.length} files have passed for this tree`);
 
 // The processes of the tests share compiled code, as under bin/keelson.
 process.env["NODE_COMPILE_CACHE"] ??= path.join(cache, "compile");
@@ -43,8 +53,9 @@ for (const isQuick of [true, false]) {
   process.env["PATH"] = isQuick ? `${maskSystemPrograms()}${path.delimiter}${searchPath}` : searchPath;
   const tier = TIERS.filter((one) => files.some((file) => tierOf(file) === one)).join("+");
   const jobs = jobsOf(files, { mayShare: isQuick });
-  if (!(await runTier(jobs, { tier, cwd: root, slowest: Number(values.slowest) }))) process.exitCode = 1;
+  if (!(await runTier(jobs, { tier, cwd: root, slowest: Number(values.slowest), log }))) process.exitCode = 1;
 }
+log?.printUnsuccessful();
 // After a failure, the output must end with the failed tests, because CI systems may show only its last lines.
 if (leftOut.length > 0 && process.exitCode !== 1) {
   console.log("The gate left out these files. To run one, use `npm test -- FILE`:");

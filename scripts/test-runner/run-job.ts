@@ -10,6 +10,8 @@ export interface Job {
   readonly name: string;
   /** Relative to the working directory. */
   readonly files: readonly string[];
+  /** The job only computes, so it runs at a low priority, in the time that other jobs leave. */
+  readonly isBackground?: boolean;
 }
 
 /** A test that failed or was skipped. */
@@ -25,6 +27,8 @@ export interface JobResult {
   readonly passed: number;
   readonly failures: readonly Finding[];
   readonly skips: readonly Finding[];
+  /** The files whose tests all ran without a failure, with their durations in milliseconds. */
+  readonly passedFiles: ReadonlyMap<string, number>;
   /** Everything that the tests printed, such as their seeds. */
   readonly output: string;
   readonly ms: number;
@@ -34,22 +38,26 @@ export interface JobResult {
 const TEST_TIMEOUT_MS = 300_000;
 /** A process may also hang after its last test, and Node's runner would wait forever. */
 const JOB_TIMEOUT_MS = 1_800_000;
+/** Both timeouts are this many times as long for a background job, which may get little CPU time. */
+const BACKGROUND_SLOWDOWN = 3;
 
+const LOW_PRIORITY = `--import=${import.meta.resolve("./low-priority.ts")}`;
 const SHARED_PROCESS = path.join(import.meta.dirname, "shared-process.ts");
 const WHOLE_FILE = "the file as a whole";
 
 /** Runs a job. Unlike in Node's runner, a file fails if it has no tests or its process exits before the last test. */
 export async function runJob(job: Job, cwd: string): Promise<JobResult> {
   const began = performance.now();
+  const slowdown = job.isBackground ? BACKGROUND_SLOWDOWN : 1;
   const events = run({
     cwd,
     ...(job.files.length === 1 ? { files: job.files } : { files: [SHARED_PROCESS], argv: job.files }),
-    execArgv: [`--test-timeout=${TEST_TIMEOUT_MS}`],
-    signal: AbortSignal.timeout(JOB_TIMEOUT_MS),
+    execArgv: [`--test-timeout=${TEST_TIMEOUT_MS * slowdown}`, ...(job.isBackground ? [LOW_PRIORITY] : [])],
+    signal: AbortSignal.timeout(JOB_TIMEOUT_MS * slowdown),
   });
   const tally = new Tally(job);
   for await (const event of events) tally.add(event);
-  return { job, ...tally.end(), ms: performance.now() - began };
+  return tally.end(performance.now() - began);
 }
 
 type Ended = Extract<TestEvent, { type: "test:pass" | "test:fail" }>;
@@ -60,6 +68,8 @@ class Tally {
   readonly #failures: Finding[] = [];
   readonly #skips: Finding[] = [];
   readonly #filesWithTests = new Set<string>();
+  /** The durations of the files of a shared process that ran to their end. */
+  readonly #fileMs = new Map<string, number>();
   /** The names of the test that is being reported and of its suites, outermost first. */
   readonly #names: string[] = [];
   #passed = 0;
@@ -80,14 +90,19 @@ class Tally {
     else if (type === "test:summary" && data.file !== undefined) this.#isComplete = data.success;
   }
 
-  end(): Omit<JobResult, "job" | "ms"> {
+  end(ms: number): JobResult {
+    const job = this.#job;
     const failures = this.#failures.length > 0 ? this.#failures : this.#omissions();
-    return { passed: this.#passed, failures, skips: this.#skips, output: this.#output };
+    const ended = job.files.length === 1 ? job.files.map((file) => [file, ms] as const) : [...this.#fileMs];
+    const hasFailed = (one: string): boolean => failures.some(({ file }) => file === one || file === job.name);
+    const passedFiles = new Map(ended.filter(([file]) => this.#filesWithTests.has(file) && !hasFailed(file)));
+    return { job, passed: this.#passed, failures, skips: this.#skips, passedFiles, output: this.#output, ms };
   }
 
   #ended({ type, data }: Ended): void {
     const place = this.#placeOf([...this.#names.slice(0, data.nesting), data.name]);
     const skip = data.skip ?? data.todo ?? false;
+    if (place.test === WHOLE_FILE) this.#fileMs.set(place.file, data.details.duration_ms);
     if (type === "test:fail" && data.todo === undefined) {
       const { error } = data.details;
       const isConsequence = "failureType" in error && error.failureType === "subtestsFailed";

@@ -26,33 +26,43 @@ test("the workflows and the scripts of .ci/ pass their linters", {
   await assertPasses("shellcheck", globSync(path.join(ROOT, ".ci/*")));
 });
 
-/** Runs the call of .ci/run in a workflow's job, with fake programs that print their command lines. */
-async function runWithFakes(workflow: string, job: string, failing = "") {
+/** Runs a call of .ci/run with fake programs that print their command lines. */
+async function runWithFakes(call: string, failing = "") {
   const clone = temporaryDirectory();
   cpSync(path.join(ROOT, ".ci"), path.join(clone, ".ci"), { recursive: true });
   for (const program of ["npm", ".ci/install", ".ci/oldest-node"]) {
     const script = `#!/bin/sh\nset -- ${program} "$@"\necho "ran $*"\n[ "$*" != "$FAILING" ]\n`;
     writeFileSync(path.join(clone, program), script, { mode: 0o755 });
   }
-  const { steps } = parse(read(`.github/workflows/${workflow}.yml`)).jobs[job];
   const env = { PATH: `${clone}:${process.env["PATH"]}`, FAILING: failing };
-  const { status, stdout } = await runProgram("sh", ["-c", steps.at(-1).run], { cwd: clone, env });
+  const { status, stdout } = await runProgram("sh", ["-c", call], { cwd: clone, env });
   return { status, commands: stdout.match(/(?<=^ran ).*/gm) };
 }
 
-const slowTiers = TIERS.filter((tier) => tier !== "quick");
-const SLOW_TESTS = `npm test -- ${slowTiers.map((tier) => `--tier ${tier}`).join(" ")}`;
+function lastStep(workflow: string, job: string): string {
+  return parse(read(`.github/workflows/${workflow}.yml`)).jobs[job].steps.at(-1).run;
+}
 
-for (const { workflow, job, slowCommands } of [
-  { workflow: "test", job: "linux", slowCommands: [`${SLOW_TESTS} --gate --slowest 20`] },
-  { workflow: "nightly", job: "all", slowCommands: [`${SLOW_TESTS} --slowest 999`, ".ci/oldest-node"] },
+const tierFlags = (tiers: readonly string[]) => tiers.map((tier) => `--tier ${tier}`).join(" ");
+const gateTests = ["npm test", `npm test -- ${tierFlags(TIERS.slice(1))} --gate --slowest 20`];
+const allTests = (flag: string) => [`npm test -- ${tierFlags(TIERS)} --slowest 20 ${flag}`, `.ci/oldest-node ${flag}`];
+
+for (const { name, call, tests } of [
+  { name: "the workflow test", call: lastStep("test", "linux"), tests: gateTests },
+  { name: "the workflow nightly", call: lastStep("nightly", "all"), tests: allTests("--record") },
+  { name: "a resumed run", call: ".ci/run all --resume", tests: allTests("--resume") },
 ]) {
-  test(`the workflow ${workflow} runs the check and every tier, and fails if any step fails`, async () => {
-    const commands = [".ci/install", "npm run check", "npm test", ...slowCommands];
-    assert.deepEqual(await runWithFakes(workflow, job), { status: 0, commands });
-    for (const failing of commands) assert.equal((await runWithFakes(workflow, job, failing)).status, 1, failing);
+  test(`${name} runs the check and every tier, and fails if any step fails`, async () => {
+    const commands = [".ci/install", "npm run check", ...tests];
+    assert.deepEqual(await runWithFakes(call), { status: 0, commands });
+    for (const failing of commands) assert.equal((await runWithFakes(call, failing)).status, 1, failing);
   });
 }
+
+test("only `.ci/run all` can be resumed", async () => {
+  for (const call of [".ci/run --resume", ".ci/run gate --resume", ".ci/run all --resum"])
+    assert.deepEqual(await runWithFakes(call), { status: 2, commands: null });
+});
 
 test("the npm scripts that the workflows call exist", () => {
   const { scripts } = JSON.parse(read("package.json"));
