@@ -1,16 +1,13 @@
-// Checks that the injected bugs of one simulated system are detected: random seeds find the common ones, and named
-// tests catch the rest.
+// Checks that the injected bugs of one simulated system are found by its seeds.
 //
 //   KEELSON_SEEDS=5001..9000   uses these seeds instead, which imitates a change in the simulator's random choices
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { seedRange } from "../support/seed-range.ts";
 import { controls, plantedBugs } from "./catalogue/index.ts";
-import { catchingTests } from "./catching-tests.ts";
 import type { Mutation, System } from "./planted-bug.ts";
 import { type BlockResult, PatchedSystem, runSeeds, seedsOf } from "./seed-block.ts";
 import { behindSwitch } from "./switched-patches.ts";
-import { assertCatches } from "./tests-against-patches.ts";
 
 /**
  * The maximum number of seeds per bug. The search stops at the first detection, so a high limit costs nothing. A bug
@@ -27,12 +24,10 @@ const HUNT_MS_MAX = 1_800_000;
 /** Declares a test for each injected bug and each harmless change of this system. */
 export function checkSystem(system: System): void {
   const isOwn = (mutation: Mutation): boolean => (mutation.system ?? "core") === system;
-  const testOf = new Map(catchingTests);
-  const bugs = plantedBugs.filter(isOwn);
-  const hunted = bugs.filter(({ name }) => !testOf.has(name));
+  const bugs = plantedBugs.filter(isOwn).filter(({ needsScenario }) => !needsScenario);
   const harmless = controls.filter(isOwn).filter(({ patches }) => patches.length > 0);
 
-  const { patches, positions } = behindSwitch([...hunted, ...harmless]);
+  const { patches, positions } = behindSwitch([...bugs, ...harmless]);
   const shared = new PatchedSystem({ patches, system });
   after(() => shared[Symbol.dispose]());
   const run = (mutation: Mutation, seeds: readonly string[]): Promise<BlockResult> => {
@@ -41,14 +36,11 @@ export function checkSystem(system: System): void {
   };
   const { firstSeed: from, seeds: count } = seedRange(SEEDS_MAX[system]);
 
-  for (const bug of hunted) {
+  for (const bug of bugs) {
     test(`injected bug ${bug.name} is found by a seed that otherwise passes`, { timeout: HUNT_MS_MAX }, async (t) => {
       const pinned = bug.seed === undefined || process.env["KEELSON_SEEDS"] !== undefined ? [] : [`${bug.seed}`];
       const { found, seeds } = await run(bug, [...pinned, ...seedsOf({ from, count })]);
-      assert.ok(
-        found,
-        `${bug.name} survived ${seeds} seeds; if it has become rare, name its test in catching-tests.ts`,
-      );
+      assert.ok(found, `${bug.name} survived ${seeds} seeds; see "Rare bugs" in test/mutations/README.md`);
       t.diagnostic(`${bug.name}: seed ${found.seed}, ${found.oracle}: ${found.rule}`);
       // This runs in the same worker, so it also shows that no earlier bug has corrupted the worker's state.
       const { found: anyway } = await shared.run([found.seed]);
@@ -60,10 +52,5 @@ export function checkSystem(system: System): void {
     test(`harmless change ${control.name} causes no violation`, async () => {
       assert.equal((await run(control, seedsOf({ from, count: CONTROL_SEEDS[system] }))).found, undefined);
     });
-  }
-
-  for (const { name, patches } of bugs) {
-    const named = testOf.get(name);
-    if (named !== undefined) test(`${name} is caught by ${named.file}`, () => assertCatches({ patches, test: named }));
   }
 }

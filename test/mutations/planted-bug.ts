@@ -41,6 +41,8 @@ export interface PlantedBug extends Mutation {
   readonly ceiling: number;
   /** A seed that is known to find the bug. The sim tier tries it first, and searches if it no longer does. */
   readonly seed?: number;
+  /** Seeds rarely find the bug, so the sim tier only replays test/lab/simulator/replay/NAME.scenario against it. */
+  readonly needsScenario?: true;
 }
 
 /** A harmless change, for which no oracle may report a violation. */

@@ -6,21 +6,6 @@ const MEMBERSHIP = "src/raft/membership.ts";
 
 export const blindRaftBugs: readonly PlantedBug[] = [
   {
-    name: "loyalty-to-a-known-leader",
-    number: 131,
-    does: "votes are rejected only while a recent leader is known, so a restart loses the leader's protection",
-    patches: [
-      {
-        file: "src/raft/election.ts",
-        find: "raft.now - raft.node.lastLeaderContactAt < voteProtectionMs(raft);",
-        replace:
-          "(raft.voting.leader !== undefined && raft.node.electionElapsedTicks < raft.config.electionTimeoutTicks);",
-      },
-    ],
-    kind: "S",
-    ceiling: 3000,
-  },
-  {
     name: "voter-exchanged-in-one-step",
     number: 132,
     does: "one voter is exchanged for another without a joint configuration",

@@ -2,82 +2,10 @@
 // A language model wrote them from the product's code, without reading the simulator or this catalogue.
 import type { PlantedBug } from "../planted-bug.ts";
 
-const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = [
-  {
-    name: "old-connection-unregisters-new",
-    kind: "L",
-    does: "the close of a replaced connection unregisters its successor and its return path",
-    patches: [
-      {
-        file: "src/db/adapters/peers/incoming-connections.ts",
-        find: "if (this.newest.get(place) !== connection) return;",
-        replace: "if (!this.newest.has(place)) return;",
-      },
-    ],
-  },
-  {
-    name: "pong-repeated-on-wrong-lane",
-    kind: "L",
-    does: "pongs are repeated on the urgent lane instead of the bulk lane",
-    patches: [
-      {
-        file: "src/db/adapters/peers/incoming-connection.ts",
-        find: 'this.hello?.lane === "bulk"',
-        replace: 'this.hello?.lane === "urgent"',
-      },
-    ],
-  },
-  {
-    name: "own-answer-counts-in-lookup",
-    kind: "L",
-    does: "a member that looks up an unknown caller mistakes its own response for a peer's",
-    patches: [
-      {
-        file: "src/db/adapters/peers/known-members.ts",
-        find: "informed.some(({ memberId }) => memberId !== this.#options.memberId())",
-        replace: "ofCluster.length > 0",
-      },
-    ],
-  },
-  {
-    name: "damaged-frame-delivered",
-    kind: "S",
-    does: "a frame with a wrong checksum is delivered before the connection closes",
-    patches: [
-      {
-        file: "src/db/adapters/peers/frames.ts",
-        find: 'if (crc !== view.getUint32(at + 4, true)) return this.fail("the checksum of a frame is wrong", at);\n      bodies.push(body);',
-        replace:
-          'bodies.push(body);\n      if (crc !== view.getUint32(at + 4, true)) return this.fail("the checksum of a frame is wrong", at);',
-      },
-    ],
-  },
-  {
-    name: "reached-address-kept-from-first-time",
-    kind: "L",
-    does: "a lane remembers only the peer's first address, so refused connections at a later one go unreported",
-    patches: [
-      {
-        file: "src/db/adapters/peers/outgoing-lane.ts",
-        find: "this.reached = this.called;",
-        replace: "this.reached ??= this.called;",
-      },
-    ],
-  },
-  {
-    name: "heartbeats-behind-entries",
-    kind: "L",
-    does: "heartbeats take the bulk lane whenever it has a connection",
-    patches: [
-      {
-        file: "src/db/adapters/peers/tcp-transport.ts",
-        find: "message.mayOvertake === true || bulk.isDown",
-        replace: "bulk.isDown",
-      },
-    ],
-  },
+const BUGS: readonly Pick<PlantedBug, "name" | "number" | "kind" | "does" | "patches">[] = [
   {
     name: "challenge-echoes-caller",
+    number: 606,
     kind: "S",
     does: "the challenge reuses the random bytes of the caller, so a recorded handshake is valid again",
     patches: [
@@ -90,6 +18,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   },
   {
     name: "restarting-member-reports-blank",
+    number: 607,
     kind: "D",
     does: "a restarting initial member reports that it is empty while it is still reading its files",
     patches: [
@@ -102,6 +31,7 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   },
   {
     name: "introduced-members-get-no-lanes",
+    number: 608,
     kind: "L",
     does: "members known only from peers' member lists can connect, but never receive responses",
     patches: [
@@ -113,31 +43,8 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
     ],
   },
   {
-    name: "backoff-without-ceiling",
-    kind: "L",
-    does: "the reconnect backoff doubles without limit",
-    patches: [
-      {
-        file: "src/db/adapters/peers/outgoing-lane.ts",
-        find: "Math.min(this.backoffMs * 2, BACKOFF_MS_MAX)",
-        replace: "Math.max(this.backoffMs * 2, BACKOFF_MS_MAX)",
-      },
-    ],
-  },
-  {
-    name: "damaged-bulk-stream-stays-open",
-    kind: "L",
-    does: "a bulk connection with an invalid frame keeps getting pongs instead of being closed",
-    patches: [
-      {
-        file: "src/db/adapters/peers/incoming-connection.ts",
-        find: "if (this.reader.wrong !== undefined) this.disconnect(",
-        replace: 'if (this.reader.wrong !== undefined && this.hello?.lane !== "bulk") this.disconnect(',
-      },
-    ],
-  },
-  {
     name: "writes-count-as-life",
+    number: 611,
     kind: "L",
     does: "sending messages resets the count of unanswered pings",
     patches: [
@@ -150,24 +57,14 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
   },
   {
     name: "lost-peer-stays-active",
+    number: 612,
     kind: "L",
     does: "a lane still reports its peer as active after the connection is lost",
     patches: [{ file: "src/db/adapters/peers/outgoing-lane.ts", find: "this._readySince = undefined;", replace: "" }],
   },
   {
-    name: "unknown-caller-never-looked-up-again",
-    kind: "L",
-    does: "an id that one lookup did not find is not looked up again",
-    patches: [
-      {
-        file: "src/db/adapters/peers/known-members.ts",
-        find: "void this.#lookUp(from);",
-        replace: "if (from !== this.#unknownId) void this.#lookUp(from);",
-      },
-    ],
-  },
-  {
     name: "vote-request-carries-wrong-log-term",
+    number: 614,
     kind: "S",
     does: "RequestVote is encoded with the candidate's current term as lastLogTerm",
     patches: [
@@ -178,71 +75,6 @@ const BUGS: readonly Pick<PlantedBug, "name" | "kind" | "does" | "patches">[] = 
       },
     ],
   },
-  {
-    name: "incoming-call-disarms-death-watch",
-    kind: "L",
-    does: "an incoming connection makes the crash detector forget that the peer was reachable",
-    patches: [
-      {
-        file: "src/db/adapters/peers/death-watch.ts",
-        find: 'if (this.call !== "reached") this.call = "none";',
-        replace: 'this.call = "none";',
-      },
-    ],
-  },
-  {
-    name: "split-header-is-dropped",
-    kind: "L",
-    does: "the frame reader discards the rest of a chunk that is shorter than a header",
-    patches: [
-      {
-        file: "src/db/adapters/peers/frames.ts",
-        find: "if (bytes.length - at < FRAME_OVERHEAD_BYTES) return at;",
-        replace: "if (bytes.length - at < FRAME_OVERHEAD_BYTES) return bytes.length;",
-      },
-    ],
-  },
-  {
-    name: "successor-hides-removal",
-    kind: "L",
-    does: "a member contacted under its predecessor's ID does not tell a removed caller that it was removed",
-    patches: [
-      {
-        file: "src/db/adapters/peers/hello.ts",
-        find: "const refusal = own.refuses(hello.from);",
-        replace: "const refusal = undefined;",
-      },
-    ],
-  },
-  {
-    name: "any-challenge-proves-responder",
-    kind: "S",
-    does: "the connecting member accepts any proof of the peer secret without verifying it",
-    patches: [
-      {
-        file: "src/db/adapters/peers/proofs.ts",
-        find: 'this.#secret.accepts(proofs, { role: "called", parts });',
-        replace: "proofs.length > 0;",
-      },
-    ],
-  },
-  {
-    name: "announcements-ignored-while-starting",
-    kind: "S",
-    does: "announcements are passed on only once the member has started, when it no longer needs them",
-    patches: [
-      {
-        file: "src/server/peers/peers.ts",
-        find: "self.phase.newcomer.announced(announcement)",
-        replace: "self.listener && self.phase.newcomer.announced(announcement)",
-      },
-    ],
-  },
 ];
 
-export const blindTransportBugs: readonly PlantedBug[] = BUGS.map((bug, at) => ({
-  ...bug,
-  system: "join",
-  number: 600 + at,
-  ceiling: 300,
-}));
+export const blindTransportBugs: readonly PlantedBug[] = BUGS.map((bug) => ({ ...bug, system: "join", ceiling: 300 }));

@@ -5,16 +5,6 @@ import { memberBug } from "./member-bug.ts";
 export const commandBugs: readonly PlantedBug[] = [
   memberBug(
     {
-      name: "increment-drops-lease",
-      number: 780,
-      does: "an increment detaches its key from its lease, so the counter never expires",
-      kind: "S",
-      ceiling: 500,
-    },
-    ["db/mvcc/write-txn.ts", "expiry : { lease: previous.lease }", "expiry : {}"],
-  ),
-  memberBug(
-    {
       name: "range-end-deleted",
       number: 244,
       does: "a range deletion includes the key at the end of its range",

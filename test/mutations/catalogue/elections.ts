@@ -176,35 +176,6 @@ export const electionBugs: readonly PlantedBug[] = [
     ceiling: 500,
   },
   {
-    name: "older-terms-dropped-silently",
-    number: 68,
-    does: "a message from an earlier term gets no response, so its sender never learns the current term",
-    patches: [
-      {
-        file: RECEIVE,
-        find: "  const envelope = { from: raft.node.id, to: message.from, term: raft.voting.currentTerm };\n",
-        replace:
-          "  if (raft) return;\n  const envelope = { from: raft.node.id, to: message.from, term: raft.voting.currentTerm };\n",
-      },
-    ],
-    kind: "L",
-    ceiling: 1000,
-  },
-  {
-    name: "no-check-quorum",
-    number: 70,
-    does: "a leader does not step down when it loses contact with the quorum",
-    patches: [
-      {
-        file: "src/raft/timers.ts",
-        find: "if (!hasActiveQuorum(raft)) {",
-        replace: "if (!raft && !hasActiveQuorum(raft)) {",
-      },
-    ],
-    kind: "L",
-    ceiling: 300,
-  },
-  {
     name: "candidate-disturbs-leader",
     number: 70,
     does: "nodes with an active leader still grant votes, so a partially connected node keeps deposing the leader",

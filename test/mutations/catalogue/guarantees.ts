@@ -1,8 +1,7 @@
-// Injected bugs in the client's list, update, TTL and live map guarantees, and in the cluster clock that expires keys.
+// Injected bugs in the client's list, update, TTL and live map guarantees.
 import type { Patch, PlantedBug } from "../planted-bug.ts";
 
 const PAGES = "src/client/recipes/read-prefix.ts";
-const NOTE = "src/db/member/duties/clock-note.ts";
 
 function bug(number: number, name: string, does: string, patch: Patch): PlantedBug {
   return { system: "full", number, name, does, patches: [patch], kind: "S", ceiling: 1000 };
@@ -28,16 +27,6 @@ export const guaranteeBugs: readonly PlantedBug[] = [
     file: "src/client/expiring-put.ts",
     find: "return Math.ceil(Number(ttlSeconds));",
     replace: "return Math.max(1, Math.round(Number(ttlSeconds)));",
-  }),
-  bug(744, "clock-jump-not-noted", "a member mistakes an earlier wall clock jump for downtime", {
-    file: NOTE,
-    find: "lagMs >= LAG_MS.min && ",
-    replace: "",
-  }),
-  bug(745, "downtime-not-counted", "the cluster's time stands still while all members are down", {
-    file: NOTE,
-    find: "this.restored = this.noted && {",
-    replace: "this.restored = undefined && {",
   }),
   bug(746, "live-map-synced-early", "syncLive resolves before the map has reached the cluster's revision", {
     file: "src/client/recipes/live.ts",

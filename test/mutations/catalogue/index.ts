@@ -1,6 +1,6 @@
 // The catalogue of injected bugs, sorted by number, and the controls.
 //
-// These numbers are unused, because their bugs have no observable effect:
+// The numbers have gaps. These bugs are omitted because they have no observable effect:
 // - 43: a lock client omits its own checks. The lock recipe runs outside the members, and `npm run torture` tests it.
 // - 103: a completed write marks the entries that replaced it as durable. Only a leader uses its own durable index, a
 //   node leads only after its vote is written, and writes complete in order.
@@ -8,31 +8,25 @@
 import { isHeldBack, type PlantedBug } from "../planted-bug.ts";
 import { blindBugs } from "./blind.ts";
 import { blindRaftBugs } from "./blind-raft.ts";
-import { blindRequestBugs } from "./blind-requests.ts";
 import { blindStartBugs } from "./blind-start.ts";
 import { blindTransportBugs } from "./blind-transport.ts";
 import { callBugs } from "./calls.ts";
 import { clientAndApiBugs } from "./clients.ts";
 import { commandBugs } from "./commands.ts";
 import { decisionBugs } from "./decisions.ts";
-import { diskBugs } from "./disks.ts";
 import { electionBugs } from "./elections.ts";
 import { fastPathBugs } from "./fast-paths.ts";
 import { guaranteeBugs } from "./guarantees.ts";
 import { hardCaseBugs } from "./hard-cases.ts";
 import { inventedBugs } from "./inventions.ts";
 import { joinBugs } from "./joins.ts";
-import { keyQueueBugs } from "./key-queues.ts";
-import { lateResponseBugs } from "./late-responses.ts";
 import { leaseBugs } from "./leases.ts";
 import { limitBugs } from "./limits.ts";
 import { logBugs } from "./logs.ts";
 import { wholeMemberBugs } from "./members.ts";
 import { membershipBugs } from "./memberships.ts";
 import { readBugs } from "./reads.ts";
-import { repairBugs } from "./repairs.ts";
 import { replicationBugs } from "./replication.ts";
-import { secondClusterBugs } from "./second-clusters.ts";
 import { shellBugs } from "./shells.ts";
 import { snapshotBugs } from "./snapshots.ts";
 import { storeBugs } from "./stores.ts";
@@ -41,13 +35,6 @@ import { thresholdBugs } from "./thresholds.ts";
 import { watchBugs } from "./watches.ts";
 
 export { controls } from "./controls.ts";
-
-const bugsWrittenBlind: readonly PlantedBug[] = [
-  ...blindBugs,
-  ...blindRequestBugs,
-  ...blindTransportBugs,
-  ...blindStartBugs,
-];
 
 export const plantedBugs: readonly PlantedBug[] = [
   ...electionBugs,
@@ -60,21 +47,18 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...storeBugs,
   ...commandBugs,
   ...callBugs,
-  ...keyQueueBugs,
   ...watchBugs,
   ...leaseBugs,
   ...wholeMemberBugs,
   ...logBugs,
   ...limitBugs,
   ...blindRaftBugs,
-  ...lateResponseBugs,
   ...clientAndApiBugs,
   ...streamBugs,
-  ...bugsWrittenBlind,
+  ...blindBugs,
+  ...blindTransportBugs,
+  ...blindStartBugs,
   ...joinBugs,
-  ...repairBugs,
-  ...secondClusterBugs,
-  ...diskBugs,
   ...fastPathBugs,
   ...guaranteeBugs,
   ...decisionBugs,

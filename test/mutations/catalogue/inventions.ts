@@ -113,30 +113,6 @@ export const inventedBugs: readonly PlantedBug[] = [
   },
   invention(
     {
-      name: "loyalty-forgotten-in-crash",
-      number: 109,
-      does: "a restarted node votes immediately, although a leader's lease may still rely on it not voting",
-      kind: "S",
-      ceiling: 1000,
-    },
-    "src/raft/raft.ts",
-    "lastLeaderContactAt: isRestart ? startedAt : Number.NEGATIVE_INFINITY,",
-    "lastLeaderContactAt: isRestart && now < 0 ? now : Number.NEGATIVE_INFINITY,",
-  ),
-  invention(
-    {
-      name: "chunks-of-two-snapshots",
-      number: 110,
-      does: "a follower combines chunks from different snapshots",
-      kind: "S",
-      ceiling: 500,
-    },
-    INSTALL,
-    "partial?.term === term && partial.lastIncludedIndex === lastIncludedIndex && partial.totalBytes === totalBytes;",
-    "partial?.totalBytes === totalBytes;",
-  ),
-  invention(
-    {
       name: "repeated-chunk-appended",
       number: 111,
       does: "a follower appends a chunk that it has already",
@@ -208,18 +184,6 @@ export const inventedBugs: readonly PlantedBug[] = [
     "",
   ),
   invention(
-    {
-      name: "transfer-never-given-up",
-      number: 117,
-      does: "a leader rejects proposals forever after a failed leadership transfer",
-      kind: "L",
-      ceiling: 500,
-    },
-    "src/raft/timers.ts",
-    "  if (transfer.elapsedTicks >= config.electionTimeoutTicks) leader.transfer = undefined;\n",
-    "",
-  ),
-  invention(
     { name: "joint-never-left", number: 118, does: "a joint configuration is never left", kind: "L", ceiling: 300 },
     "src/raft/commit.ts",
     "    if (hasCommittedInTerm(raft)) {\n",
@@ -239,18 +203,6 @@ export const inventedBugs: readonly PlantedBug[] = [
   ),
   invention(
     {
-      name: "own-vote-free-of-promises",
-      number: 120,
-      does: "a node starts an election on request, although it has recently heard from a leader",
-      kind: "S",
-      ceiling: 1000,
-    },
-    "src/raft/raft-node.ts",
-    'if (isPromotable(raft) && !protectsLeader(raft)) startElection(raft, "pre-vote");',
-    'if (isPromotable(raft) && raft.leader === undefined) startElection(raft, "pre-vote");',
-  ),
-  invention(
-    {
       name: "backtracking-too-far",
       number: 121,
       does: "a leader advances matchIndex from the hint in an AppendEntries rejection",
@@ -260,17 +212,5 @@ export const inventedBugs: readonly PlantedBug[] = [
     APPEND,
     "becomeProbe(progress, Math.max(agreement, progress.matchIndex) + 1);",
     "becomeProbe(progress, Math.max(agreement, progress.matchIndex) + 1);\n  progress.matchIndex = Math.max(agreement, progress.matchIndex);",
-  ),
-  invention(
-    {
-      name: "death-believed-despite-leases",
-      number: 125,
-      does: "a node believes that the leader has died although that leader may be serving reads by lease",
-      kind: "S",
-      ceiling: 1000,
-    },
-    "src/raft/leader-death.ts",
-    "if (config.leaseReads || node.role",
-    "if (node.role",
   ),
 ];

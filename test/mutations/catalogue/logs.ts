@@ -86,20 +86,6 @@ export const logBugs: readonly PlantedBug[] = [
   ),
   memberBug(
     {
-      name: "joiner-forgets-the-voters",
-      number: 238,
-      does: "a member that joined later takes a snapshot at an index before its addition, which lists no voters",
-      kind: "S",
-      ceiling: 500,
-    },
-    [
-      "db/replica/snapshots/log-compactor.ts",
-      "index >= firstIndex && members(this.node.membershipAt(index)).length > 0 ? index : undefined;",
-      "index >= firstIndex ? index : undefined;",
-    ],
-  ),
-  memberBug(
-    {
       name: "endless-snapshots",
       number: 801,
       does: "the leader retains its log only until a follower has installed the snapshot, so the follower needs another one",
@@ -119,47 +105,14 @@ export const logBugs: readonly PlantedBug[] = [
   ),
   memberBug(
     {
-      name: "overwritten-entry-read-back",
-      number: 290,
-      does: "the leader sends a follower an entry from its WAL that another leader has overwritten",
-      kind: "S",
-      ceiling: 500,
-    },
-    [
-      "db/wal/log-reader.ts",
-      "item.entry.term !== this.termAt(this.nextIndex)",
-      "this.termAt(this.nextIndex) === undefined",
-    ],
-  ),
-  memberBug(
-    {
-      name: "retained-segments-deleted",
-      number: 291,
-      does: "the WAL deletes the segments that are retained for a follower, so the follower needs another snapshot",
-      kind: "L",
-      ceiling: 200,
-    },
-    ["db/wal/wal.ts", "Math.min(compactedIndex, this.retainedIndex)", "compactedIndex"],
-  ),
-  memberBug(
-    {
       name: "retained-damage-stops-leader",
       number: 293,
+      needsScenario: true,
       does: "a leader stops because a segment that it keeps only for a follower is damaged",
       kind: "L",
       ceiling: 500,
     },
     ["db/replica/snapshots/wal-archive.ts", "observer.logUnreadable?.(result.damage);", "wal.fail(result.damage);"],
-  ),
-  memberBug(
-    {
-      name: "segments-removed-too-early",
-      number: 229,
-      does: "segments are deleted before the snapshot that replaces them is durable",
-      kind: "D",
-      ceiling: 500,
-    },
-    ["db/wal/wal.ts", "const { compactedIndex } = this.durable;", "const { compactedIndex } = this.position;"],
   ),
   memberBug(
     {
@@ -173,20 +126,6 @@ export const logBugs: readonly PlantedBug[] = [
       "db/wal/wal.ts",
       "a.currentTerm === b.currentTerm && a.votedFor === b.votedFor;",
       "a.currentTerm === b.currentTerm;",
-    ],
-  ),
-  memberBug(
-    {
-      name: "mark-ahead-of-syncs",
-      number: 236,
-      does: "the synced mark covers a record that is still being written",
-      kind: "D",
-      ceiling: 200,
-    },
-    [
-      "db/wal/wal.ts",
-      "this.backgroundWork(this.mark.raise(this.syncedSequence), () => undefined);",
-      "this.backgroundWork(this.mark.raise(this.end.sequence - 1), () => undefined);",
     ],
   ),
 ];

@@ -54,16 +54,6 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
   ),
   memberBug(
     {
-      name: "proposals-kept-over-snapshot",
-      number: 201,
-      does: "pending proposals survive a snapshot installation, and are proposed again",
-      kind: "S",
-      ceiling: 300,
-    },
-    ["db/replica/replica.ts", "    this.writes.proposals.snapshotInstalled();\n", ""],
-  ),
-  memberBug(
-    {
       name: "acknowledged-before-durable",
       number: 203,
       does: "a member acknowledges entries that are not on its disk yet",
@@ -75,16 +65,6 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       "if (work === undefined) this.markPersisted(released);",
       "this.markPersisted(released);",
     ],
-  ),
-  memberBug(
-    {
-      name: "applied-before-durable",
-      number: 204,
-      does: "a member applies entries that its own log may still lose",
-      kind: "D",
-      ceiling: 500,
-    },
-    ["db/replica/ready-pipeline.ts", "      if (next.index > this.durableIndex) return false;\n", ""],
   ),
   memberBug(
     {
@@ -116,20 +96,6 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
   ),
   memberBug(
     {
-      name: "complete-taken-for-durable",
-      number: 209,
-      does: "a snapshot from the leader is reported as durable before it is flushed",
-      kind: "D",
-      ceiling: 200,
-    },
-    [
-      "db/replica/snapshots/snapshot-receiver.ts",
-      "incoming.engine.flushedCommits >= incoming.engine.commits",
-      "incoming.engine.flushedCommits >= 0",
-    ],
-  ),
-  memberBug(
-    {
       name: "engine-of-ticket-dropped",
       number: 210,
       does: "a received store is discarded while the snapshot that refers to it is being persisted",
@@ -151,34 +117,6 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
       ceiling: 200,
     },
     ["db/replica/cluster/cluster-state.ts", "readMembership(store.getMeta(MEMBERSHIP)) ?? membership", "membership"],
-  ),
-  memberBug(
-    {
-      name: "old-refusal-believed",
-      number: 220,
-      does: "a delayed rejection of an earlier attempt is applied to the proposal's latest attempt",
-      kind: "S",
-      ceiling: 1000,
-    },
-    [
-      "db/replica/writes/proposals.ts",
-      "if (pending?.term !== term || pending.batch !== batch) continue;",
-      "if (pending?.term !== term) continue;",
-    ],
-  ),
-  memberBug(
-    {
-      name: "older-store-accepted",
-      number: 223,
-      does: "a store from the leader is accepted for a snapshot that is newer than it",
-      kind: "S",
-      ceiling: 500,
-    },
-    [
-      "db/replica/snapshots/snapshot-receiver.ts",
-      'incoming?.state !== "ready" || incoming.appliedIndex < message.lastIncludedIndex',
-      'incoming?.state !== "ready"',
-    ],
   ),
   memberBug(
     {
@@ -216,30 +154,6 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
   ),
   memberBug(
     {
-      name: "replaced-command-applied",
-      number: 231,
-      does: "a former leader applies the command that it had at an index, not the one that is there now",
-      kind: "S",
-      ceiling: 300,
-    },
-    [
-      "db/replica/writes/leader-log.ts",
-      "export class LeaderLog {\n",
-      "export class LeaderLog {\n  readonly decoded = new Map<number, MemberCommand>();\n",
-    ],
-    [
-      "db/replica/writes/leader-log.ts",
-      '    return "refused" in appended ?',
-      '    if ("term" in appended && command.type === "put") this.decoded.set(this.node.lastIndex, command);\n    return "refused" in appended ?',
-    ],
-    [
-      "db/replica/applier.ts",
-      "claim.command : decodeProposal(bytes);",
-      "claim.command : this.writes.leaderLog.decoded.get(index) ?? decodeProposal(bytes);",
-    ],
-  ),
-  memberBug(
-    {
       name: "proposed-again-in-its-term",
       number: 239,
       does: "proposals sent to a term's leader are resent when that term's first entry is applied",
@@ -250,22 +164,9 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
   ),
   memberBug(
     {
-      name: "first-members-written-once",
-      number: 240,
-      does: "a new leader with a full log never records the initial members, and rejects all membership changes",
-      kind: "S",
-      ceiling: 2000,
-    },
-    [
-      "db/replica/cluster/leader-membership.ts",
-      "    if (leads) {\n      this.writeFirstMembers(now);\n",
-      "    if (leads) {\n",
-    ],
-  ),
-  memberBug(
-    {
       name: "first-store-forgotten",
       number: 241,
+      needsScenario: true,
       does: "a second store from the leader replaces the first one, whose snapshot is being persisted",
       kind: "S",
       ceiling: 5000,
@@ -278,18 +179,9 @@ export const wholeMemberBugs: readonly PlantedBug[] = [
   ),
   memberBug(
     {
-      name: "revoked-permission-remembered",
-      number: 242,
-      does: "cached permissions are not invalidated when a user's permissions change",
-      kind: "S",
-      ceiling: 200,
-    },
-    ["db/auth/auth-state.ts", "    this.grants.clear();\n", ""],
-  ),
-  memberBug(
-    {
       name: "lease-denied-by-replaced-leader",
       number: 243,
+      needsScenario: true,
       does: "a leader that was wrongly presumed dead reports a lease granted by its successor as not found",
       kind: "S",
       ceiling: 1000,

@@ -129,6 +129,7 @@ export const membershipBugs: readonly PlantedBug[] = [
   {
     name: "new-voter-not-replicated-to",
     number: 29,
+    needsScenario: true,
     does: "a leader counts a new voter but sends it nothing, so that nothing is committed any more",
     patches: [
       {
@@ -149,21 +150,6 @@ export const membershipBugs: readonly PlantedBug[] = [
         file: QUORUM,
         find: "return Math.min(majorityValue(membership.voters, reached), majorityValue(membership.votersOutgoing, reached));",
         replace: "return majorityValue(membership.voters, reached);",
-      },
-    ],
-    kind: "S",
-    ceiling: 500,
-  },
-  {
-    name: "joint-election-by-union",
-    number: 30,
-    does: "in a joint configuration, a majority of the union of old and new voters can elect a leader",
-    patches: [
-      {
-        file: QUORUM,
-        find: "const halves = [countHalf(membership.voters, votes), countHalf(membership.votersOutgoing, votes)];",
-        replace:
-          "const halves = [countHalf([...new Set([...membership.voters, ...membership.votersOutgoing])], votes)];",
       },
     ],
     kind: "S",

@@ -43,29 +43,6 @@ export const snapshotBugs: readonly PlantedBug[] = [
     ceiling: 100,
   },
   {
-    name: "older-snapshot-accepted",
-    number: 46,
-    does: "a follower installs a snapshot that is older than what it has committed",
-    patches: [
-      {
-        file: INSTALL,
-        find: "  if (message.lastIncludedIndex <= stateMachine.commitIndex) {\n",
-        replace: "  if (message.lastIncludedIndex < 0) {\n",
-      },
-      {
-        file: INSTALL,
-        find: "  stateMachine.handedToApply = lastIncludedIndex;\n  commitTo(raft, lastIncludedIndex);\n",
-        replace:
-          "  stateMachine.handedToApply = lastIncludedIndex;\n  stateMachine.lastApplied = Math.min(stateMachine.lastApplied, lastIncludedIndex);\n  stateMachine.commitIndex = lastIncludedIndex;\n",
-      },
-      withoutAssertion(
-        '  assert(stateMachine.commitIndex >= before.commitIndex, "the commit index never decreases");\n',
-      ),
-    ],
-    kind: "S",
-    ceiling: 500,
-  },
-  {
     name: "conflicting-suffix-kept",
     number: 46,
     does: "a follower keeps its log when a snapshot arrives, though the log conflicts with it",

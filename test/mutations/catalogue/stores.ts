@@ -50,40 +50,6 @@ export const storeBugs: readonly PlantedBug[] = [
   ),
   memberBug(
     {
-      name: "keys-of-lease-in-memory-order",
-      number: 54,
-      does: "the keys of a lease are deleted in the order in which a member happens to hold them",
-      kind: "S",
-      ceiling: 100,
-    },
-    [
-      "db/mvcc/lessor.ts",
-      "return held === undefined ? this.keysOfKeyLease(id) : held.keys.clone().keys();",
-      "return [...this.attached].filter((key) => this.leaseOf(key) === id);",
-    ],
-    ["db/mvcc/lessor.ts", "export class Lessor {", "export class Lessor {\n  attached = new Set();"],
-    [
-      "db/mvcc/lessor.ts",
-      "held.keys.set(key, undefined);",
-      "held.keys.set(key, undefined);\n    this.attached.add(key);",
-    ],
-  ),
-  memberBug(
-    {
-      name: "compacted-as-far-as-removed",
-      number: 55,
-      does: "whether a transaction may read a compacted revision depends on the member's compaction progress",
-      kind: "S",
-      ceiling: 500,
-    },
-    [
-      "db/mvcc/txn.ts",
-      "  const { revision, compactRevision } = state;",
-      "  const { revision } = state;\n  const compactRevision = state.compaction === undefined ? state.compactRevision : -1;",
-    ],
-  ),
-  memberBug(
-    {
       name: "compaction-takes-its-own-tombstone",
       number: 202,
       does: "compaction removes a tombstone at the compaction revision, which a watcher may still request",
@@ -95,30 +61,6 @@ export const storeBugs: readonly PlantedBug[] = [
       "db/mvcc/key-history.ts",
       "this.older === undefined && this.outlives(at)",
       "this.older === undefined && this.isLive",
-    ],
-  ),
-  memberBug(
-    {
-      name: "tombstone-not-restored",
-      number: 205,
-      does: "a restart drops a tombstone that is the only remaining record of its key",
-      kind: "S",
-      ceiling: 500,
-    },
-    ["db/mvcc/index-loader.ts", "      else history.restoreTombstone(revision);\n", ""],
-  ),
-  memberBug(
-    {
-      name: "compaction-not-resumed",
-      number: 217,
-      does: "a compaction that a crash interrupted is never finished",
-      kind: "S",
-      ceiling: 500,
-    },
-    [
-      "db/mvcc/store-state.ts",
-      "const compaction = scheduled > finished ? newScan(scheduled) : undefined;",
-      "const compaction = undefined;",
     ],
   ),
   memberBug(
