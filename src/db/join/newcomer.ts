@@ -123,10 +123,9 @@ export class Newcomer {
     // A member with old data recognizes its cluster by id (decision.ts), so it needn't compare tokens.
     const hasOldData = formerClusterId !== undefined;
     const isOwnCluster = hasOldData || !hasOtherToken;
-    if (to === name && isOwnCluster) {
-      this.isUnnamedRecipient = announcement.to === undefined && (this.isUnnamedRecipient || this.known.length === 0);
-      this.heardOf(announcement);
-    }
+    if (to !== name || !isOwnCluster) return;
+    this.isUnnamedRecipient = announcement.to === undefined && (this.isUnnamedRecipient || this.known.length === 0);
+    this.heardOf(announcement);
   }
 
   /** Adds a peer to those that are polled, unless one of its URLs is already known. */

@@ -16,7 +16,7 @@ export class ReadAhead {
   /** `upcoming` returns the versions that will be read next, starting with the one that is being read. */
   constructor(buffer: WriteBuffer, upcoming: () => readonly Version[]) {
     this.buffer = buffer;
-    this.upcoming = () => upcoming().filter(mayBeBatched);
+    this.upcoming = upcoming;
   }
 
   /** Returns the record of one of the objects from `upcoming`, or undefined if the caller must read it separately. */
@@ -24,7 +24,7 @@ export class ReadAhead {
     if (!mayBeBatched(version)) return undefined;
     const index = this.batch.indexOf(version);
     if (index >= 0) return this.records[index];
-    this.batch = this.upcoming();
+    this.batch = this.upcoming().filter(mayBeBatched);
     const isWorthwhile = this.batch.length >= BATCH_RECORDS_MIN;
     this.records = isWorthwhile ? this.buffer.getCommittedRecords(this.batch.map((each) => revisionKey(each))) : [];
     return this.records[this.batch.indexOf(version)];

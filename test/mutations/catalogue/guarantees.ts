@@ -20,7 +20,7 @@ export const guaranteeBugs: readonly PlantedBug[] = [
   }),
   bug(742, "update-drops-lease", "an update without a TTL makes its key permanent", {
     file: "src/client/recipes/update.ts",
-    find: "op.put(key, value, { lease: kv?.lease })",
+    find: "op.put(key, value, { lease: keptLease })",
     replace: "op.put(key, value)",
   }),
   bug(743, "ttl-rounded-to-nearest", "a key's TTL of 1.2 s becomes 1 s", {

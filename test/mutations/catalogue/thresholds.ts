@@ -33,8 +33,8 @@ const BY_THRESHOLD: Readonly<Record<keyof StoreThresholds, PlantedBug>> = {
     },
     [
       "read-ahead.ts",
-      "    this.batch = this.upcoming();\n",
-      "    const last = this.records.at(-1);\n    this.batch = this.upcoming();\n    if (last !== undefined) return last;\n",
+      "    this.batch = this.upcoming().filter(mayBeBatched);\n",
+      "    const last = this.records.at(-1);\n    this.batch = this.upcoming().filter(mayBeBatched);\n    if (last !== undefined) return last;\n",
     ],
   ),
   sortRunKeys: bug(
