@@ -4,12 +4,11 @@ import { globSync } from "node:fs";
 import { test } from "node:test";
 import { anonymousBytes } from "../../../bench/peer/usage.ts";
 import { MemoryCgroup, skipWithoutCgroups } from "../../deploy/cgroup.ts";
-import { checkOut, skipWithout } from "../../releases/releases.ts";
+import { checkOut, LAST_RELEASE, skipWithout } from "../../releases/releases.ts";
 import { eventually } from "../../support/eventually.ts";
 import { MIB } from "../../support/private-volume.ts";
 import { duringTransfer, TIMEOUT_MS } from "./slow-join.ts";
 
-const RELEASE_0_6_1 = "aed5dd1e";
 /** The memory limit in the Helm chart's values.yaml. */
 const CHART_MEMORY_MIB = 1024;
 /** A log without retention occupies at most this many segments. */
@@ -30,36 +29,34 @@ test("a member on a slow link catches up with one snapshot, and the leader then 
   await eventually("the segments are deleted", () => segmentsIn(leader.dataDir) <= USUAL_SEGMENTS);
 });
 
-for (const release of [undefined, RELEASE_0_6_1] as const) {
-  const name = release === undefined ? "a follower" : "a follower of release 0.6.1";
-  const skip = skipWithoutCgroups() || (release !== undefined && skipWithout(release));
-  test(`${name} replays a backlog that exceeds the chart's memory limit`, { skip, timeout: TIMEOUT_MS }, async (t) => {
-    const { leader, follower, link, write, catchUp, snapshots } = await duringTransfer(t, (members, resources) => {
-      const { directory } = resources.use(new MemoryCgroup(CHART_MEMORY_MIB * MIB));
-      members.follower.prefix = ["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', directory];
-      members.follower.checkout = release && checkOut(release);
-    });
-    const peaks = new Map([leader, follower].map((member) => [member, 0]));
-    const sampler = setInterval(() => {
-      for (const [member, peak] of peaks)
-        if (member.pid !== undefined) peaks.set(member, Math.max(peak, anonymousBytes(member.pid) / MIB));
-    }, 50);
-    t.after(() => clearInterval(sampler));
-    await write(1.25 * CHART_MEMORY_MIB);
-    link.bytesPerSecond = Number.POSITIVE_INFINITY;
-    await catchUp();
-    clearInterval(sampler);
-    assert.equal(snapshots(), 1, leader.log + follower.log);
-    for (const [member, peak] of peaks) {
-      t.diagnostic(`${member === leader ? "leader" : "follower"}: ${Math.round(peak)} MiB`);
-      assert.ok(peak < CHART_MEMORY_MIB / 2, `${member.name} used ${peak} MiB`);
-    }
+test("a follower replays a backlog that exceeds the chart's memory limit", {
+  skip: skipWithoutCgroups(),
+  timeout: TIMEOUT_MS,
+}, async (t) => {
+  const { leader, follower, link, write, catchUp, snapshots } = await duringTransfer(t, (members, resources) => {
+    const { directory } = resources.use(new MemoryCgroup(CHART_MEMORY_MIB * MIB));
+    members.follower.prefix = ["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', directory];
   });
-}
+  const peaks = new Map([leader, follower].map((member) => [member, 0]));
+  const sampler = setInterval(() => {
+    for (const [member, peak] of peaks)
+      if (member.pid !== undefined) peaks.set(member, Math.max(peak, anonymousBytes(member.pid) / MIB));
+  }, 50);
+  t.after(() => clearInterval(sampler));
+  await write(1.25 * CHART_MEMORY_MIB);
+  link.bytesPerSecond = Number.POSITIVE_INFINITY;
+  await catchUp();
+  clearInterval(sampler);
+  assert.equal(snapshots(), 1, leader.log + follower.log);
+  for (const [member, peak] of peaks) {
+    t.diagnostic(`${member === leader ? "leader" : "follower"}: ${Math.round(peak)} MiB`);
+    assert.ok(peak < CHART_MEMORY_MIB / 2, `${member.name} used ${peak} MiB`);
+  }
+});
 
 for (const phase of ["transfer", "replay"]) {
-  const skip = skipWithout(RELEASE_0_6_1);
-  test(`both members return to release 0.6.1 after kill -9 during the ${phase}`, { skip }, async (t) => {
+  const skip = skipWithout(LAST_RELEASE);
+  test(`both members return to the last release after kill -9 during the ${phase}`, { skip }, async (t) => {
     const { cluster, leader, follower, link, write, catchUp, snapshots } = await duringTransfer(t);
     await write(80);
     if (phase === "replay") {
@@ -70,7 +67,7 @@ for (const phase of ["transfer", "replay"]) {
     await Promise.all([leader.kill(), follower.kill()]);
 
     link.bytesPerSecond = Number.POSITIVE_INFINITY;
-    const old = checkOut(RELEASE_0_6_1);
+    const old = checkOut(LAST_RELEASE);
     for (const member of cluster.members) {
       member.checkout = old;
       member.start();

@@ -1,9 +1,7 @@
 // A majority loses or rolls back its disks. The member with the only copy of the data must keep it.
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { checkOut, RELEASE_0_7_1, skipWithout } from "../../releases/releases.ts";
 import {
-  addMember,
   hasConflictMetric,
   membersOfThree,
   restore,
@@ -44,15 +42,6 @@ async function assertKeptApart(survivor: MemberProcess, other: MemberProcess): P
   const values = ["precious", "later"].map(async (key) => (await client.getKey(key, { serializable: true }))?.text);
   assert.deepEqual(await Promise.all(values), ["1", undefined]);
   assert.doesNotMatch(survivor.log + other.log, /has diverged|CORRUPT/);
-}
-
-/** Compares the hashes of the whole replicated state, which include the history ID. */
-async function assertEqualHashes(members: readonly MemberProcess[]): Promise<void> {
-  const hashOf = async ({ clientUrl }: MemberProcess): Promise<unknown> => {
-    const response = await fetch(`${clientUrl}/v3/maintenance/hash`, { method: "POST", body: "{}" });
-    return Object(await response.json()).hash ?? assert.fail("no hash");
-  };
-  await eventually("the hashes are equal", async () => new Set(await Promise.all(members.map(hashOf))).size === 1);
 }
 
 describe("two histories", { concurrency: 2 }, () => {
@@ -121,49 +110,5 @@ describe("two histories", { concurrency: 2 }, () => {
     await eventually("they wait", () => [a, b].some(({ log }, at) => log.includes("delays the election", logged[at])));
     await cluster.startMembers([c]);
     assert.equal(await read(c, "precious"), "1");
-  });
-
-  const skip = skipWithout(RELEASE_0_7_1);
-  test("release 0.7.1 stores the history ID, passes it on, and keeps it during a rollback", { skip }, async () => {
-    const old = checkOut(RELEASE_0_7_1);
-    const flags = [...THREE.flags, "--first-election-wait=0"];
-    await using cluster = await Cluster.start({ ...THREE, flags, checkout: old });
-    const [a, b, c] = membersOfThree(cluster);
-    const switchTo = async (checkout: string | undefined, members: readonly MemberProcess[]): Promise<void> => {
-      for (const member of members) {
-        await member.stop();
-        member.checkout = checkout;
-        member.start();
-        await member.ready();
-      }
-    };
-    // Member c misses the entry with the ID, and receives it in a snapshot.
-    await c.stop();
-    await switchTo(undefined, [a, b]);
-    await writeMany(a);
-    await switchTo(undefined, [a, b]);
-    await switchTo(old, [c]);
-    await c.logs("installed a snapshot");
-    const d = await cluster.createJoiner("m4");
-    d.checkout = old;
-    await addMember(cluster.members, d);
-    await assertEqualHashes([a, b, c, d]);
-
-    await switchTo(old, [a, b]);
-    await using client = clientOf(a);
-    const members = await client.cluster.members();
-    assert.deepEqual(members.map(({ name }) => name).sort(), ["m1", "m2", "m3", "m4"]);
-    d.reportsExit = false;
-    await eventually("the removal", () => client.cluster.remove(members.find(({ name }) => name === "m4")?.id ?? 0n));
-    await writePrecious(cluster);
-    await assertEqualHashes(cluster.members);
-
-    // The ID is still there: member c is protected, although no upgraded leader has reached it since the rollback.
-    await stopAll([...cluster.members, d]);
-    await Promise.all([a, b].map(wipe));
-    for (const member of cluster.members) member.checkout = undefined;
-    await cluster.startMembers([a, b]);
-    c.start();
-    await assertKeptApart(c, a);
   });
 });

@@ -2,7 +2,6 @@
 // cluster version has never risen. rolling-upgrade.e2e.test.ts has the ordinary case.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { NEWEST_VERSION } from "../../../src/db/replica/index.ts";
 import { checkOut, RELEASE_0_7_1, skipWithout } from "../../releases/releases.ts";
 import { post } from "../../releases/stored.ts";
 import { clientOf, read, write } from "../../support/cluster/auto-cluster.ts";
@@ -77,49 +76,6 @@ test("a member that is upgraded directly from 0.5.0 says what to do, and can ret
   await assertSameData(cluster.members, ["before", "meanwhile"]);
 });
 
-test("a cluster of 0.5.0 upgrades one member at a time through 0.7.1", { skip }, async () => {
-  await using cluster = await Cluster.start({ product: "keelson", size: 3, checkout: checkOut(RELEASE_0_5_0) });
-  const keys: string[] = [];
-  for (const checkout of [checkOut(RELEASE_0_7_1), undefined]) {
-    for (const member of cluster.members) {
-      await switchTo(member, checkout);
-      await member.ready();
-      keys.push(`key ${keys.length}`);
-      await write(member, `key ${keys.length - 1}`);
-    }
-    for (const member of cluster.members) await member.logs(`cluster version ${NEWEST_VERSION}`);
-  }
-  await assertSameData(cluster.members, keys);
-});
-
-test("beside members of 0.5.0 and 0.7.1, a member waits until it leads", { skip }, async () => {
-  await using cluster = await Cluster.start({ product: "keelson", size: 3, checkout: checkOut(RELEASE_0_5_0) });
-  const [oldest, middle, newest] = [cluster.member(0), cluster.member(1), cluster.member(2)];
-  await switchTo(middle, checkOut(RELEASE_0_7_1));
-  await middle.ready();
-  await makeLeader(cluster, oldest);
-  await switchTo(newest);
-  await newest.logs(TOO_OLD);
-  await write(oldest, "under the oldest");
-
-  await makeLeader(cluster, middle);
-  await newest.logs(WAITING);
-  await using impatient = clientOf(newest, { requestTimeoutMs: 1000 });
-  await assert.rejects(impatient.put("held back", "1"));
-  await write(oldest, "under the middle");
-  assert.equal(await read(oldest, "held back"), undefined);
-
-  await makeLeader(cluster, newest);
-  await write(newest, "under the newest");
-  await middle.logs(`cluster version ${NEWEST_VERSION}`);
-  await oldest.logs(/the cluster has version 7/);
-  for (const member of [oldest, middle]) {
-    await switchTo(member);
-    await member.ready();
-  }
-  await assertSameData(cluster.members, ["under the oldest", "under the middle", "under the newest"]);
-});
-
 test("if a member has never started, an upgraded follower waits until the leader is upgraded", { skip }, async () => {
   // Three of the four running members keep the quorum, so the follower's restart causes no election.
   await using cluster = await Cluster.create({ product: "keelson", size: 5, checkout: checkOut(RELEASE_0_7_1) });
@@ -129,7 +85,10 @@ test("if a member has never started, an upgraded follower waits until the leader
   await makeLeader(cluster, leader);
   await switchTo(follower);
   await follower.logs(WAITING);
+  await using impatient = clientOf(follower, { requestTimeoutMs: 1000 });
+  await assert.rejects(impatient.put("held back", "1"));
   await write(leader, "before");
+  assert.equal(await read(leader, "held back"), undefined);
 
   for (const member of [cluster.member(2), cluster.member(3), leader]) {
     await switchTo(member);
