@@ -1,7 +1,14 @@
 // Checks whether a named test exists by searching the source of its file.
 import path from "node:path";
 import { readSource } from "./patched-modules.ts";
-import { escapeRegExp, type TestName } from "./tests-against-patches.ts";
+
+/** One test of one file. */
+export interface TestName {
+  /** Relative to the project's root. */
+  readonly file: string;
+  /** The names of its suites and its own, joined by " > ". */
+  readonly name: string;
+}
 
 /** Returns whether the file declares the test. The name may be prefixed with suite names, joined by " > ". */
 export function isDeclared({ file, name }: TestName): boolean {
@@ -27,10 +34,6 @@ function withLocalImports(file: string): string[] {
 
 /** Whether `name` matches a template literal, where each placeholder matches any text. */
 function fits(template: string, name: string): boolean {
-  return new RegExp(
-    `^${template
-      .split(/\$\{.*?\}/)
-      .map(escapeRegExp)
-      .join(".*")}$`,
-  ).test(name);
+  const literals = template.split(/\$\{.*?\}/).map(RegExp.escape);
+  return new RegExp(`^${literals.join(".*")}$`).test(name);
 }

@@ -11,7 +11,7 @@ import type {
   TxnParts,
 } from "../../../src/client/index.ts";
 import type { FullRule } from "../../../src/lab/rules/index.ts";
-import type { TestName } from "../../mutations/tests-against-patches.ts";
+import type { TestName } from "../../mutations/declared-tests.ts";
 
 export interface Simulated {
   /** A file of src/lab/full, without its folder and its extension. */
