@@ -154,15 +154,15 @@ test("the functions that ARCHITECTURE.md names are in their files", () => {
 });
 
 test("the dependency tables give a reason for exactly the packages of each package.json", () => {
-  for (const [heading, file, field] of [
-    ["## At run time", "package.json", "dependencies"],
-    ["## For development", "package.json", "devDependencies"],
-    ["## For the test of `keelson/testing`", "test/testing/runners/package.json", "devDependencies"],
-    ["## For the test of `keelson/embedded`", "test/embedded/consumers/package.json", "devDependencies"],
+  for (const [headings, file, field] of [
+    [["## Installed with Keelson"], "package.json", "dependencies"],
+    [["## Bundled into Keelson", "## For development"], "package.json", "devDependencies"],
+    [["## For the test of `keelson/testing`"], "test/testing/runners/package.json", "devDependencies"],
+    [["## For the test of `keelson/embedded`"], "test/embedded/consumers/package.json", "devDependencies"],
   ] as const) {
     const packages = JSON.parse(read(file)) as Readonly<Record<string, Readonly<Record<string, string>>>>;
     const page = file === "package.json" ? "docs/internals/dependencies.md" : `${path.dirname(file)}/README.md`;
-    const [, , ...rows] = tableAfter(read(page), heading);
+    const rows = headings.flatMap((heading) => tableAfter(read(page), heading).slice(2));
     assert.deepEqual(rows.map(([name]) => name).sort(), Object.keys(packages[field] ?? {}).sort());
     for (const [name, reason] of rows) assert.notEqual(reason, "", name);
   }

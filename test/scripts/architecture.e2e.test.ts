@@ -74,6 +74,21 @@ for (const { rule, file, text } of VIOLATIONS) {
   });
 }
 
+test("product code may import a bundled package, but not a test tool or an undeclared package", async () => {
+  const names = ["zod", "fast-check", "undeclared"];
+  const imports = names.map((name) => `import "${name}";\n`).join("");
+  const { violations } = await checkTree({
+    "package.json": JSON.stringify({ devDependencies: { zod: "1.0.0", "fast-check": "1.0.0" } }),
+    ...Object.fromEntries(names.map((name) => [`node_modules/${name}/index.js`, ""])),
+    "src/cli/main.ts": imports,
+    "src/cli/main.test.ts": imports,
+  });
+  assert.deepEqual(violations, [
+    "no-development-package: src/cli/main.ts -> node_modules/fast-check/index.js",
+    "no-development-package: src/cli/main.ts -> node_modules/undeclared/index.js",
+  ]);
+});
+
 test("the import check fails if it finds no source files", async () => {
   const { violations, modules } = await checkTree({ "src/raft/readme.md": "nothing here\n" });
   assert.equal(modules, 0);
