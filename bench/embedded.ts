@@ -6,8 +6,8 @@
 import { execFileSync } from "node:child_process";
 import os from "node:os";
 import path from "node:path";
-import Table from "cli-table3";
 import { open } from "../src/embedded/index.ts";
+import { formatTable } from "../src/platform/terminal/index.ts";
 import { ROOT } from "../test/support/repository.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 import { bundlePackage } from "./bundles.ts";
@@ -52,16 +52,14 @@ function summary(samples: readonly number[][]): string[] {
   });
 }
 
-const table = new Table({
-  head: ["median (maximum), ms", "open", "program's CPU", "member's CPU", "stop"],
-  style: { head: [], border: [] },
-});
+const rows: string[][] = [];
 const directories = Array.from({ length: rounds }, (_, round) => `data-${round}`);
-table.push(["without the compile cache", ...summary([measure("first")])]);
-table.push(["new directory", ...summary(directories.map((dir) => measure(dir)))]);
-table.push(["existing directory", ...summary(directories.map((dir) => measure(dir)))]);
-table.push(["shared, starting the member", ...summary(directories.map((dir) => measure(dir, { shared: true })))]);
+rows.push(["without the compile cache", ...summary([measure("first")])]);
+rows.push(["new directory", ...summary(directories.map((dir) => measure(dir)))]);
+rows.push(["existing directory", ...summary(directories.map((dir) => measure(dir)))]);
+rows.push(["shared, starting the member", ...summary(directories.map((dir) => measure(dir, { shared: true })))]);
 await using _running = await open({ dir: path.join(folder, "first"), shared: true });
 const attaching = summary(directories.map(() => measure("first", { shared: true })));
-table.push(["shared, attaching to a running member", ...attaching.with(2, "-")]); // the member's CPU time counts from its start
+rows.push(["shared, attaching to a running member", ...attaching.with(2, "-")]); // the member's CPU time counts from its start
+const table = formatTable({ head: ["median (maximum), ms", "open", "program's CPU", "member's CPU", "stop"], rows });
 console.log(`${os.cpus()[0]?.model}, Node ${process.versions.node}, ${rounds} rounds\n${table}`);

@@ -2,8 +2,8 @@
 // 100 ms, 50 operations per second, all checks enabled) with and without faults, and randomly chosen settings. Run it
 // through simulator.ts.
 import os from "node:os";
-import Table from "cli-table3";
 import { defaultDatabase, generateSettings, type RunSettings, simulateSeed } from "../src/lab/simulator/index.ts";
+import { formatTable } from "../src/platform/terminal/index.ts";
 
 const HEARTBEAT_MS = 100;
 const OPERATIONS_PER_SECOND = 50;
@@ -27,20 +27,17 @@ const rows: readonly (readonly [string, (seed: string) => RunSettings])[] = [
   ["members: random settings", (seed) => generateSettings(seed, { system: "members" })],
 ];
 
-const table = new Table({
-  head: [
-    "workload",
-    "virtual s",
-    "operations",
-    "events",
-    "events/s",
-    "simulated seconds per second",
-    "slowest run",
-    "simulated seconds per CPU second",
-  ],
-  style: { head: [], border: [] },
-});
-for (const [name, settings] of rows) {
+const head = [
+  "workload",
+  "virtual s",
+  "operations",
+  "events",
+  "events/s",
+  "simulated seconds per second",
+  "slowest run",
+  "simulated seconds per CPU second",
+];
+const measuredRows = rows.map(([name, settings]) => {
   process.stderr.write(`${name}\n`);
   const measureFrom = (first: number) => Array.from({ length: runs }, (_, at) => measure(String(first + at), settings));
   measureFrom(runs + 1); // JIT warm-up, which is negligible in a real batch of seeds
@@ -48,8 +45,7 @@ for (const [name, settings] of rows) {
   const sum = (of: (result: Measured) => number) => results.reduce((total, result) => total + of(result), 0);
   const speed = (result: Measured) => result.virtualMs / result.wallMs;
   const whole = sum((result) => result.virtualMs) / sum((result) => result.wallMs);
-  table.push([
-    name,
+  const figures = [
     Math.round(sum((result) => result.virtualMs) / 1000),
     sum((result) => result.operations),
     sum((result) => result.events),
@@ -57,13 +53,14 @@ for (const [name, settings] of rows) {
     Math.round(whole),
     Math.round(Math.min(...results.map(speed))),
     Math.round(sum((result) => result.virtualMs) / sum((result) => result.cpuMs)),
-  ]);
-}
+  ];
+  return [name, ...figures.map(String)];
+});
 const [core] = os.cpus();
 process.stdout.write(
   `${runs} runs a row, one after the other on one core; Node ${process.version}, ${core?.model ?? "unknown CPU"}\n`,
 );
-process.stdout.write(`${table}\n`);
+process.stdout.write(`${formatTable({ head, rows: measuredRows })}\n`);
 
 interface Measured {
   readonly virtualMs: number;

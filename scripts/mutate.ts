@@ -2,8 +2,8 @@
 // test/mutations/README.md.
 import { appendFileSync, readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
-import Table from "cli-table3";
 import { SYSTEM_NAMES } from "../src/lab/systems/index.ts";
+import { formatTable } from "../src/platform/terminal/index.ts";
 import { controls, openBugs, plantedBugs } from "../test/mutations/catalogue/index.ts";
 import { type Hunt, huntAll, type Verdict, verdictsOf } from "../test/mutations/hunt.ts";
 import { isHeldBack, type PlantedBug, type System } from "../test/mutations/planted-bug.ts";
@@ -108,9 +108,7 @@ function printTable(hunts: readonly Hunt[]): void {
     for (const row of [head, head.map(() => "---"), ...rows]) console.log(`| ${row.join(" | ")} |`);
     return;
   }
-  const table = new Table({ head, style: { head: [], border: [] } });
-  table.push(...rows);
-  console.log(table.toString());
+  console.log(formatTable({ head, rows }));
 }
 
 function verdictCells({ bug, blocks, blocksFound, medianSeeds, mostSeeds, oracles, rules }: Verdict): string[] {

@@ -1,6 +1,7 @@
 // Compares the benchmark results of two products, and formats them as text or Markdown tables.
-import Table from "cli-table3";
+
 import { median } from "../../src/base/index.ts";
+import { formatTable } from "../../src/platform/terminal/index.ts";
 
 /** One metric of a row, for both products. */
 export interface Figure {
@@ -31,22 +32,14 @@ export function compare(figure: Figure): Compared {
 }
 
 export function tableOf(figures: readonly Compared[], peer: string): string {
-  const table = new Table({
-    head: ["workload", "metric", "keelson", peer, "ratio"],
-    style: { head: [], border: [] },
-  });
-  let row = "";
-  for (const { row: name, figure, unit, keelsonMedian, peerMedian, ratio } of figures) {
-    table.push([
-      name === row ? "" : name,
-      figure,
-      `${short(keelsonMedian)} ${unit}`,
-      `${short(peerMedian)} ${unit}`,
-      times(ratio),
-    ]);
-    row = name;
-  }
-  return table.toString();
+  const rows = figures.map(({ row, figure, unit, keelsonMedian, peerMedian, ratio }, at) => [
+    row === figures[at - 1]?.row ? "" : row,
+    figure,
+    `${short(keelsonMedian)} ${unit}`,
+    `${short(peerMedian)} ${unit}`,
+    times(ratio),
+  ]);
+  return formatTable({ head: ["workload", "metric", "keelson", peer, "ratio"], rows });
 }
 
 /** Formats the results as a Markdown table. If `peer` is undefined, omits the header to continue an earlier table. */
