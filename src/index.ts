@@ -1,6 +1,3 @@
-// The package's main entry point. It exports the client (docs/use/client.md), and re-exports `keelson/checker` and
-// `keelson/raft` as namespaces.
+// The package's main entry point, which exports the client (docs/use/client.md).
 
 export * from "./client/index.ts";
-export * as checker from "./lab/checker/index.ts";
-export * as raft from "./raft/index.ts";
