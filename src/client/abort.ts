@@ -10,12 +10,11 @@
  */
 export const UNNEEDED = new DOMException("This operation was aborted", "AbortError");
 
-/** The callbacks that wait for one signal. `notify` is registered on the signal while the set is not empty. */
+/** The callbacks that wait for one signal. The set listens to the signal while it is not empty. */
 class Waiters extends Set<() => void> {
-  /** Calls every waiter. The listener is a function because some AbortSignal polyfills don't support `handleEvent`. */
-  readonly notify = (): void => {
+  handleEvent(): void {
     for (const waiter of this) waiter();
-  };
+  }
 }
 
 const waitersBySignal = new WeakMap<AbortSignal, Waiters>();
@@ -29,11 +28,11 @@ export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   const waiters = waitersBySignal.get(signal) ?? new Waiters();
   if (waiters.size === 0) {
     waitersBySignal.set(signal, waiters);
-    signal.addEventListener("abort", waiters.notify);
+    signal.addEventListener("abort", waiters);
   }
   waiters.add(listener);
   return () => {
-    if (waiters.delete(listener) && waiters.size === 0) signal.removeEventListener("abort", waiters.notify);
+    if (waiters.delete(listener) && waiters.size === 0) signal.removeEventListener("abort", waiters);
   };
 }
 

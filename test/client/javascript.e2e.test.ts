@@ -1,7 +1,6 @@
 // Tests calls from untyped JavaScript. Each call must work as intended, or fail with a clear one-line error.
 
 import assert from "node:assert/strict";
-import { EventEmitter } from "node:events";
 import { after, afterEach, describe, mock, test } from "node:test";
 import { inspect } from "node:util";
 import { Client, compare, IndeterminateError, KV, op, RpcError } from "../../src/client/index.ts";
@@ -277,19 +276,6 @@ describe("loosely typed values", () => {
     await using lock = await client.lock("decorated");
     assert.equal(Object.assign(lock, { signal: "own" }).signal, "own");
   });
-
-  test("an AbortSignal polyfill based on EventEmitter is accepted", async () => {
-    const events = new EventEmitter();
-    const signal = {
-      aborted: false,
-      addEventListener: events.on.bind(events),
-      removeEventListener: events.off.bind(events),
-    };
-    const watcher = js.client.watch("polyfilled", { signal });
-    await watcher.ready();
-    events.emit("abort");
-    assert.equal((await watcher[Symbol.asyncIterator]().next()).done, true);
-  });
 });
 
 test("a rejection after an attempt with an unknown outcome is indeterminate", async (t) => {
@@ -301,6 +287,7 @@ test("a rejection after an attempt with an unknown outcome is indeterminate", as
 describe("an invalid argument fails with a one-line error and sends nothing", () => {
   const endpoints = served.address;
   const nothing = (): void => undefined;
+  const polyfill = { aborted: false, addEventListener: nothing, removeEventListener: nothing };
   const mistakes: readonly (readonly [call: () => unknown, message: RegExp])[] = [
     [() => new JsClient(), /^no endpoint is given; for example: new Client/],
     [() => new JsClient({ endpoints: [undefined] }), /endpoints must be "host:port" or a list/],
@@ -333,7 +320,10 @@ describe("an invalid argument fails with a one-line error and sends nothing", ()
     [() => js.client.get("k", nothing), /it takes no callback/],
     [() => js.client.delete("", { prefix: "users/" }), /prefix must be true or false, not "users\/"/],
     [() => js.client.get("k", { sortBy: "modRevision" }), /sortBy must be one of "key", /],
-    [() => js.client.get("k", { signal: new AbortController() }), /an AbortSignal, not an AbortController/],
+    [() => js.client.get("k", { signal: new AbortController() }), /AbortSignal, not an AbortController/],
+    [() => js.client.get("k", { signal: polyfill }), /signal must be a built-in AbortSignal, not an Object$/],
+    [() => js.client.watch("k", { signal: polyfill }), /signal must be a built-in AbortSignal, not an Object$/],
+    [() => js.client.lock("k", { signal: polyfill }), /signal must be a built-in AbortSignal, not an Object$/],
     [() => js.client.update("k", "v"), /the change must be a function/],
     [() => js.client.watch("k", nothing), /no callback; write: for await/],
     [() => js.client.watch("k", {}, nothing), /no callback; write: for await/],

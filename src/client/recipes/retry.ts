@@ -33,6 +33,6 @@ export async function retryThroughOutages<T>(
 
 /** Throws the signal's reason if it is aborted, and RpcError "cancelled" if the client is closed. */
 export function throwIfEnded(client: RecipeClient, signal: AbortSignal | undefined): void {
-  if (signal?.aborted === true) throw signal.reason; // some polyfills lack `throwIfAborted`
+  signal?.throwIfAborted();
   if (client.connection.ended.aborted) throw closedError(client.connection.ended);
 }
