@@ -1,8 +1,8 @@
 // An esbuild plugin that keeps `using` out of the library.
 //
-// Older bundlers and versions of Node can't parse `using`, and esbuild's translation of it is faulty: it keeps a
-// block's exception in a variable that it never clears. If a loop catches the exception and enters the block again,
-// leaving the block throws the old exception once more.
+// An application may bundle the library with esbuild, for a target such as `node24` or `es2022`. esbuild's translation
+// of `using` for those targets is faulty: it keeps a block's exception in a variable that it never clears. If a loop
+// catches the exception and enters the block again, leaving the block throws the old exception once more.
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { transformSync } from "esbuild";
