@@ -41,7 +41,8 @@ export const is = {
   seconds: rule("a number of seconds", (value) => Number.isFinite(numberOf(value))),
   milliseconds: rule("a number of milliseconds", (value) => numberOf(value) >= 0),
   id: rule("a bigint, or an object with the id", (value) => isId(isObject(value) && "id" in value ? value.id : value)),
-  signal: rule("a built-in AbortSignal", (value) => value instanceof AbortSignal),
+  // `instanceof` would reject Node's own signals where a test environment such as jsdom replaces the global class.
+  signal: rule("an AbortSignal", (value) => isObject(value) && "throwIfAborted" in value),
   oneOf: (...words: readonly string[]): ValueRule =>
     rule(`one of "${words.join('", "')}"`, (value) => words.some((word) => word === value)),
 };

@@ -276,6 +276,12 @@ describe("loosely typed values", () => {
     await using lock = await client.lock("decorated");
     assert.equal(Object.assign(lock, { signal: "own" }).signal, "own");
   });
+
+  test("Node's own signal is accepted after a test environment has replaced the global AbortSignal", async (t) => {
+    const signal = AbortSignal.abort();
+    t.mock.property(globalThis, "AbortSignal", class extends AbortSignal {});
+    await assert.rejects(js.client.get("k", { signal }), { code: "cancelled" });
+  });
 });
 
 test("a rejection after an attempt with an unknown outcome is indeterminate", async (t) => {
@@ -320,10 +326,10 @@ describe("an invalid argument fails with a one-line error and sends nothing", ()
     [() => js.client.get("k", nothing), /it takes no callback/],
     [() => js.client.delete("", { prefix: "users/" }), /prefix must be true or false, not "users\/"/],
     [() => js.client.get("k", { sortBy: "modRevision" }), /sortBy must be one of "key", /],
-    [() => js.client.get("k", { signal: new AbortController() }), /AbortSignal, not an AbortController/],
-    [() => js.client.get("k", { signal: polyfill }), /signal must be a built-in AbortSignal, not an Object$/],
-    [() => js.client.watch("k", { signal: polyfill }), /signal must be a built-in AbortSignal, not an Object$/],
-    [() => js.client.lock("k", { signal: polyfill }), /signal must be a built-in AbortSignal, not an Object$/],
+    [() => js.client.get("k", { signal: new AbortController() }), /an AbortSignal, not an AbortController/],
+    [() => js.client.get("k", { signal: polyfill }), /signal must be an AbortSignal, not an Object$/],
+    [() => js.client.watch("k", { signal: polyfill }), /signal must be an AbortSignal, not an Object$/],
+    [() => js.client.lock("k", { signal: polyfill }), /signal must be an AbortSignal, not an Object$/],
     [() => js.client.update("k", "v"), /the change must be a function/],
     [() => js.client.watch("k", nothing), /no callback; write: for await/],
     [() => js.client.watch("k", {}, nothing), /no callback; write: for await/],
