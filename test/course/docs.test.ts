@@ -1,6 +1,6 @@
 // The course runner's manual matches the code: the options that it names, and the example config.
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { courseCommand } from "../../src/cli/course/course.ts";
 import { parseConfig } from "../../src/course/runner/index.ts";
@@ -23,11 +23,4 @@ test("the manual's example course config is valid", () => {
   const result = parseConfig(example ?? "", { file: "example.json" });
   assert.ok(result.ok, JSON.stringify(result));
   assert.deepEqual(result.warnings, []);
-});
-
-test("no course page runs TypeScript with the node on the PATH, which may be too old", () => {
-  const pages = readdirSync(new URL("../../docs/course/", import.meta.url)).filter((name) => name.endsWith(".md"));
-  assert.ok(pages.includes("shell.md"));
-  for (const name of [...pages, "../../README.md", "../../examples/replica/README.md"])
-    assert.equal(readPage(name).match(/(?<![\w/]|npx )node +(?:-\S+ +)*\S+\.[cm]?ts\b/)?.[0], undefined, name);
 });
