@@ -10,11 +10,11 @@
  */
 export const UNNEEDED = new DOMException("This operation was aborted", "AbortError");
 
-/** The callbacks that wait for one signal. The set listens to the signal while it is not empty. */
+/** The callbacks that wait for one signal. `notify` is registered on the signal while the set is not empty. */
 class Waiters extends Set<() => void> {
-  handleEvent(): void {
+  readonly notify = (): void => {
     for (const waiter of this) waiter();
-  }
+  };
 }
 
 const waitersBySignal = new WeakMap<AbortSignal, Waiters>();
@@ -28,11 +28,11 @@ export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   const waiters = waitersBySignal.get(signal) ?? new Waiters();
   if (waiters.size === 0) {
     waitersBySignal.set(signal, waiters);
-    signal.addEventListener("abort", waiters);
+    signal.addEventListener("abort", waiters.notify);
   }
   waiters.add(listener);
   return () => {
-    if (waiters.delete(listener) && waiters.size === 0) signal.removeEventListener("abort", waiters);
+    if (waiters.delete(listener) && waiters.size === 0) signal.removeEventListener("abort", waiters.notify);
   };
 }
 

@@ -99,8 +99,10 @@ export function checkOptions<T extends object>(method: string, options: T, rules
 
 /** Throws TypeError unless the rule accepts the value. */
 export function checkValue(method: string, name: string, value: unknown, { accepts, expected }: ValueRule): void {
-  if (!accepts(value))
-    throw new TypeError(`${method}: ${name} must be ${expected}, not ${describeArgument(value, name)}`);
+  if (accepts(value)) return;
+  const found = describeArgument(value, name);
+  const actual = found === expected ? "an instance of another class with that name" : found;
+  throw new TypeError(`${method}: ${name} must be ${expected}, not ${actual}`);
 }
 
 /** Validates the options of a method whose only option is `signal`, and returns the signal. */

@@ -293,7 +293,9 @@ test("a rejection after an attempt with an unknown outcome is indeterminate", as
 describe("an invalid argument fails with a one-line error and sends nothing", () => {
   const endpoints = served.address;
   const nothing = (): void => undefined;
-  const polyfill = { aborted: false, addEventListener: nothing, removeEventListener: nothing };
+  const polyfill = new (class AbortSignal extends EventTarget {
+    aborted = false;
+  })();
   const mistakes: readonly (readonly [call: () => unknown, message: RegExp])[] = [
     [() => new JsClient(), /^no endpoint is given; for example: new Client/],
     [() => new JsClient({ endpoints: [undefined] }), /endpoints must be "host:port" or a list/],
@@ -327,9 +329,9 @@ describe("an invalid argument fails with a one-line error and sends nothing", ()
     [() => js.client.delete("", { prefix: "users/" }), /prefix must be true or false, not "users\/"/],
     [() => js.client.get("k", { sortBy: "modRevision" }), /sortBy must be one of "key", /],
     [() => js.client.get("k", { signal: new AbortController() }), /an AbortSignal, not an AbortController/],
-    [() => js.client.get("k", { signal: polyfill }), /signal must be an AbortSignal, not an Object$/],
-    [() => js.client.watch("k", { signal: polyfill }), /signal must be an AbortSignal, not an Object$/],
-    [() => js.client.lock("k", { signal: polyfill }), /signal must be an AbortSignal, not an Object$/],
+    [() => js.client.get("k", { signal: polyfill }), /signal must be an AbortSignal, not .* another class/],
+    [() => js.client.watch("k", { signal: polyfill }), /signal must be an AbortSignal, not .* another class/],
+    [() => js.client.lock("k", { signal: polyfill }), /signal must be an AbortSignal, not .* another class/],
     [() => js.client.update("k", "v"), /the change must be a function/],
     [() => js.client.watch("k", nothing), /no callback; write: for await/],
     [() => js.client.watch("k", {}, nothing), /no callback; write: for await/],
