@@ -7,9 +7,10 @@ import { appendFileSync, mkdirSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { WorkingTree } from "./working-tree.ts";
 
-export type Outcome = "passed" | "failed" | "interrupted";
+/** A file is "inconclusive" if another file in its process failed. It must run again, but is not suspected. */
+export type Outcome = "passed" | "failed" | "interrupted" | "inconclusive";
 
-export interface Attempt {
+interface Attempt {
   readonly file: string;
   /** A result counts only under the conditions that produced it. */
   readonly conditions: string;
@@ -47,8 +48,8 @@ export class ResultLog implements Disposable {
     this.#append({ file, outcome: "interrupted" });
   }
 
-  end(file: string, { hasPassed, ms }: { readonly hasPassed: boolean; readonly ms: number }): void {
-    this.#append({ file, outcome: hasPassed ? "passed" : "failed", ms: Math.round(ms) });
+  end(file: string, { outcome, ms }: { readonly outcome: Outcome; readonly ms: number }): void {
+    this.#append({ file, outcome, ms: Math.round(ms) });
   }
 
   /** The files whose last attempt under the current conditions passed, with their durations in milliseconds. */
@@ -58,9 +59,11 @@ export class ResultLog implements Disposable {
     return new Map(passes.map(({ file, ms = 0 }) => [file, ms]));
   }
 
-  /** Prints every file that had an unsuccessful attempt, under any conditions. */
+  /** Prints every file that has ever failed or been interrupted, under any conditions. */
   printUnsuccessful(): void {
-    const unsuccessful = this.#histories().filter((attempts) => attempts.some(({ outcome }) => outcome !== "passed"));
+    const unsuccessful = this.#histories().filter((attempts) =>
+      attempts.some(({ outcome }) => outcome === "failed" || outcome === "interrupted"),
+    );
     const groups = Map.groupBy(unsuccessful, (attempts) =>
       attempts.at(-1)?.outcome === "passed"
         ? "These files needed another try, and may be flaky:"

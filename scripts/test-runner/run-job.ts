@@ -27,8 +27,8 @@ export interface JobResult {
   readonly passed: number;
   readonly failures: readonly Finding[];
   readonly skips: readonly Finding[];
-  /** The files whose tests all ran without a failure, with their durations in milliseconds. */
-  readonly passedFiles: ReadonlyMap<string, number>;
+  /** In a shared process, the duration in milliseconds of each file that ran to its end. */
+  readonly fileMs: ReadonlyMap<string, number>;
   /** Everything that the tests printed, such as their seeds. */
   readonly output: string;
   readonly ms: number;
@@ -57,7 +57,7 @@ export async function runJob(job: Job, cwd: string): Promise<JobResult> {
   });
   const tally = new Tally(job);
   for await (const event of events) tally.add(event);
-  return tally.end(performance.now() - began);
+  return { job, ...tally.end(), ms: performance.now() - began };
 }
 
 type Ended = Extract<TestEvent, { type: "test:pass" | "test:fail" }>;
@@ -68,7 +68,6 @@ class Tally {
   readonly #failures: Finding[] = [];
   readonly #skips: Finding[] = [];
   readonly #filesWithTests = new Set<string>();
-  /** The durations of the files of a shared process that ran to their end. */
   readonly #fileMs = new Map<string, number>();
   /** The names of the test that is being reported and of its suites, outermost first. */
   readonly #names: string[] = [];
@@ -90,13 +89,9 @@ class Tally {
     else if (type === "test:summary" && data.file !== undefined) this.#isComplete = data.success;
   }
 
-  end(ms: number): JobResult {
-    const job = this.#job;
+  end(): Omit<JobResult, "job" | "ms"> {
     const failures = this.#failures.length > 0 ? this.#failures : this.#omissions();
-    const ended = job.files.length === 1 ? job.files.map((file) => [file, ms] as const) : [...this.#fileMs];
-    const hasFailed = (one: string): boolean => failures.some(({ file }) => file === one || file === job.name);
-    const passedFiles = new Map(ended.filter(([file]) => this.#filesWithTests.has(file) && !hasFailed(file)));
-    return { job, passed: this.#passed, failures, skips: this.#skips, passedFiles, output: this.#output, ms };
+    return { passed: this.#passed, failures, skips: this.#skips, fileMs: this.#fileMs, output: this.#output };
   }
 
   #ended({ type, data }: Ended): void {

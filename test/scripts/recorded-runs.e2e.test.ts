@@ -50,14 +50,14 @@ function createRepository() {
 
 const FAIL = "throw new Error()";
 
-test("a resumed run repeats only the failed files, and every later run names them", async () => {
+test("a resumed run repeats only the failed processes, and every later run names the failed files", async () => {
   const { root, run } = createRepository();
   const first = await run("--record", { a: FAIL, c: FAIL });
   assert.deepEqual(first.outcome, { status: 1, ran: "abcd" });
   assert.match(first.stdout, /have not passed.*\n {2}src\/cli\/a\.test\.ts .*: failed\n {2}test\/c\.e2e.*: failed\n$/);
   assert.equal(execFileSync("git", ["status", "--porcelain"], { cwd: root, encoding: "utf8" }), "");
 
-  assert.deepEqual((await run("--resume", { c: FAIL })).outcome, { status: 1, ran: "ac" });
+  assert.deepEqual((await run("--resume", { c: FAIL })).outcome, { status: 1, ran: "abc" });
   for (const [flag, ran] of [
     ["--resume", "c"],
     ["--resume", ""],
@@ -70,6 +70,13 @@ test("a resumed run repeats only the failed files, and every later run names the
       /another try.*\n {2}\S+a\.test.*: failed, then passed.*\n {2}\S+c\.e2e.*: failed, then failed, then passed.*\n$/,
     );
   }
+});
+
+test("a failed test does not hide a late exception of another file in its process", async () => {
+  const { run } = createRepository();
+  const a = `void setTimeout(() => { ${FAIL} }, 50)`;
+  await run("--record", { a, b: FAIL });
+  assert.deepEqual((await run("--resume", { a })).outcome, { status: 1, ran: "ab" });
 });
 
 test("a file that passed and then failed is repeated, and a run without flags reuses nothing", async () => {
