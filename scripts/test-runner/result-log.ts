@@ -92,7 +92,7 @@ export class ResultLog implements Disposable {
 
 /** The runtime, and the variables that change what the tests do, such as KEELSON_SEED. */
 function currentConditions(): string {
-  const names = Object.keys(process.env).filter((name) => name.startsWith("KEELSON_") || name === "CI");
+  const names = Object.keys(process.env).filter((name) => name.startsWith("KEELSON_"));
   const variables = names.sort().map((name) => `${name}=${process.env[name]}`);
   return [`Node ${process.versions.node} on ${process.platform}`, ...variables].join(", ");
 }

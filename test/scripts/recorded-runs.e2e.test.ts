@@ -123,14 +123,14 @@ test("only the sim tier runs at a low priority", async () => {
   assert.deepEqual(outcome, { status: 0, ran: "abcd" }, stdout);
 });
 
-test("the durations are saved only from a complete run", async () => {
-  const { root, node, run } = createRepository();
-  await run("--record", { c: FAIL });
-  assert.match((await node(["scripts/save-durations.ts"])).stderr, /^1 files have not passed/);
+test("saving the durations replaces those of the files that passed, and keeps the others", async () => {
+  const { root, write, node, run } = createRepository();
+  write("test/durations.json", JSON.stringify({ [FILES.c]: 11, [FILES.d]: 12, "test/deleted.e2e.test.ts": 13 }));
   // The runner's clock runs ahead by a minute between any two readings.
   const fastClock = "let ms = 0; if (!process.env.NODE_TEST_CONTEXT) performance.now = () => (ms += 60_000);";
-  await run("--resume", { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(fastClock)}` });
-  assert.equal((await node(["scripts/save-durations.ts"])).status, 0);
-  const saved = JSON.parse(readFileSync(path.join(root, "test/durations.json"), "utf8"));
-  assert.ok(saved[FILES.c] >= 60);
+  await run("--record", { d: FAIL, NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(fastClock)}` });
+  assert.match((await node(["scripts/save-durations.ts"])).stdout, /^1 of 2 files/);
+  const { [FILES.c]: measured, ...kept } = JSON.parse(readFileSync(path.join(root, "test/durations.json"), "utf8"));
+  assert.ok(measured >= 60);
+  assert.deepEqual(kept, { [FILES.d]: 12 });
 });
