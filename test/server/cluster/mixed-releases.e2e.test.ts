@@ -1,5 +1,5 @@
-// Clusters that cannot upgrade one member at a time, or not at once: those of 0.5.0 and earlier, and those whose
-// cluster version has never risen. rolling-upgrade.e2e.test.ts has the ordinary case.
+// Clusters of releases before 0.8.0, which cannot upgrade one member at a time. rolling-upgrade.e2e.test.ts has the
+// ordinary case.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { checkOut, RELEASE_0_7_1, skipWithout } from "../../releases/releases.ts";
@@ -7,13 +7,11 @@ import { post } from "../../releases/stored.ts";
 import { clientOf, read, write } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
-import { converted, engineOf } from "../../support/cluster/store-engine.ts";
+import { converted } from "../../support/cluster/store-engine.ts";
 import { eventually } from "../../support/eventually.ts";
 
 const FIRST_RELEASE = "d036a0c";
-const RELEASE_0_5_0 = "a7c46200";
-const TOO_OLD = /runs release 0\.5\.0 or earlier, .* run 0\.7\.1 on all members first, or stop all members/;
-const WAITING = /waiting for the cluster version to rise from \d to 7; .* upgrade the leader/;
+const TOO_OLD = "releases before 0.8.0 cannot connect to 0.9.0 or later; run 0.8.0 on all members first, or stop all";
 
 const skip = skipWithout(FIRST_RELEASE);
 
@@ -60,40 +58,19 @@ test("a cluster of the first release upgrades with all members stopped, and with
   await assertSameData(cluster.members, ["on all", "on two", "upgraded"]);
 });
 
-test("a member that is upgraded directly from 0.5.0 says what to do, and can return", { skip }, async () => {
-  const old = checkOut(RELEASE_0_5_0);
+// 0.7.1 speaks the same protocol version as 0.8.0, and would accept this release's connections.
+test("a member that is upgraded directly from 0.7.1 says what to do, and can return", { skip }, async () => {
+  const old = checkOut(RELEASE_0_7_1);
   await using cluster = await Cluster.start({ product: "keelson", size: 3, checkout: old });
   const [early, other] = [cluster.member(0), cluster.member(1)];
   await write(other, "before");
 
   await switchTo(early);
-  for (const member of cluster.members) await member.logs(TOO_OLD);
+  for (const member of cluster.members) await member.logs(new RegExp(`cannot connect to peer .*${TOO_OLD}`));
+  await early.logs(new RegExp(`refused a connection from .*${TOO_OLD}`));
   await write(other, "meanwhile");
   assert.equal((await fetch(`${early.clientUrl}/health`)).status, 503);
-  assert.equal(await engineOf(early), "lmdb");
 
   await switchTo(early, old);
   await assertSameData(cluster.members, ["before", "meanwhile"]);
-});
-
-test("if a member has never started, an upgraded follower waits until the leader is upgraded", { skip }, async () => {
-  // Three of the four running members keep the quorum, so the follower's restart causes no election.
-  await using cluster = await Cluster.create({ product: "keelson", size: 5, checkout: checkOut(RELEASE_0_7_1) });
-  const running = cluster.members.slice(0, 4);
-  const [leader, follower] = [cluster.member(0), cluster.member(1)];
-  await cluster.startMembers(running);
-  await makeLeader(cluster, leader);
-  await switchTo(follower);
-  await follower.logs(WAITING);
-  await using impatient = clientOf(follower, { requestTimeoutMs: 1000 });
-  await assert.rejects(impatient.put("held back", "1"));
-  await write(leader, "before");
-  assert.equal(await read(leader, "held back"), undefined);
-
-  for (const member of [cluster.member(2), cluster.member(3), leader]) {
-    await switchTo(member);
-    await member.ready();
-  }
-  await write(follower, "after");
-  await assertSameData(running, ["before", "after"]);
 });

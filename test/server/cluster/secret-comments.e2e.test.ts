@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
-import { checkOut, RELEASE_0_7_1, skipWithout } from "../../releases/releases.ts";
+import { checkOut, LAST_RELEASE, skipWithout } from "../../releases/releases.ts";
 import { clientOf, read, write } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
@@ -40,21 +40,19 @@ test("after a rotation, a member with the old secret and the same comment is rej
   assert.deepEqual([stale, await read(first, "intrusion")], [undefined, undefined]);
 });
 
-test("a cluster whose secret files have a comment upgrades one member at a time, and rolls back", {
-  skip: skipWithout(RELEASE_0_7_1),
+test("a cluster whose secret files have a comment upgrades one member at a time", {
+  skip: skipWithout(LAST_RELEASE),
 }, async () => {
   // A quorum of two needs both members, so each write shows that they accept each other.
   await using cluster = await createCluster(2);
-  const old = checkOut(RELEASE_0_7_1);
+  const old = checkOut(LAST_RELEASE);
   for (const member of cluster.members) member.checkout = old;
   await cluster.startMembers();
-  for (const checkout of [undefined, old]) {
-    for (const member of cluster.members) {
-      await member.stop();
-      member.checkout = checkout;
-      await cluster.startMembers([member]);
-      await write(member, member.name);
-    }
+  for (const member of cluster.members) {
+    await member.stop();
+    member.checkout = undefined;
+    await cluster.startMembers([member]);
+    await write(member, member.name);
   }
   for (const member of cluster.members) assert.doesNotMatch(member.log, /a different secret|does not match the secret/);
 });

@@ -99,7 +99,7 @@ function anyConversation(prng: Prng, port: number): Buffer {
   if (prng.chance(0.7)) return Buffer.concat(streams.map(() => prng.pick(http1Exchanges(port))));
   if (prng.chance(0.8))
     return Buffer.concat([PREFACE, settings(), ...streams.map((id) => prng.pick(http2Exchanges(id)))]);
-  const hello = { clusterId: 1n, from: "1", to: "2", lane: "urgent", versionMin: 1, versionMax: 2 } as const;
+  const hello = { clusterId: 1n, from: "1", to: "2", lane: "urgent", versionMin: 7, versionMax: 7 } as const;
   return Buffer.concat([PREAMBLE, encodeFrame((writer) => writeHello(writer, hello))]);
 }
 

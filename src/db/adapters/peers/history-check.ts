@@ -1,8 +1,7 @@
 // Keeps members with different history IDs (db/replica/cluster/history-id.ts) from exchanging messages.
 //
 // The ID is the last field of the response to a hello, and the caller closes the connection if its own differs. It is
-// also the last field of every ping, because a connection may be older than either member's ID. Release 0.7.1 ignores
-// trailing bytes in these two frames, but not in the hello itself.
+// also the last field of every ping, because a connection may be older than either member's ID.
 //
 // Neither member is marked as diverged, so a stale process cannot disable a healthy one, and both reconnect as soon as
 // the original disks are back.
