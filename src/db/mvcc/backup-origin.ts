@@ -11,7 +11,7 @@ const ORIGIN_BUCKET = "keelson";
 /** The cluster that writes a backup. Backups of earlier releases have only `clusterId`. */
 export interface BackupSource {
   readonly clusterId: bigint;
-  /** Distinguishes clusters that were bootstrapped with the same flags. See db/replica/cluster/history-id.ts. */
+  /** Distinguishes clusters that were bootstrapped with the same flags. See db/replica/cluster/history.ts. */
   readonly historyId?: bigint | undefined;
   /** Changes with --force-new-cluster, which keeps the history ID. See db/join/epoch.ts. */
   readonly epoch?: bigint | undefined;

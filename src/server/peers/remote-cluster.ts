@@ -17,7 +17,7 @@ export interface RemoteMember extends ClusterOrigin {
   readonly memberId?: bigint | undefined;
   /** Whether the member is blank: it has cast no vote, and has no log entry. */
   readonly isBlank?: boolean | undefined;
-  /** See db/replica/cluster/history-id.ts. */
+  /** See db/replica/cluster/history.ts. */
   readonly historyId?: bigint | undefined;
   /** Hashes of its data, to compare with those of other members. */
   readonly hashes?: readonly StateHash[] | undefined;

@@ -1,4 +1,4 @@
-// Keeps members with different history IDs (db/replica/cluster/history-id.ts) from exchanging messages.
+// Keeps members with different history IDs (db/replica/cluster/history.ts) from exchanging messages.
 //
 // The ID is the last field of the response to a hello, and the caller closes the connection if its own differs. It is
 // also the last field of every ping, because a connection may be older than either member's ID.
