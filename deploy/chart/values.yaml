@@ -123,8 +123,8 @@ restore:
   # Instead of `from`: a file on the backup volume, or `latest`.
   # `latest` fails if the newest backup may be that of an empty replacement cluster. The Job's log then names the files.
   file: ""
-  # Raises the revision by this much and compacts the history, so that watchers miss no events and fencing tokens keep rising.
-  # auto means 1000000000. Use a larger value when you restore a backup again. 0 keeps the revision and the history.
+  # A restore raises the revision and compacts the history, so that watchers miss no events and fencing tokens keep rising.
+  # A number is the minimum increase, and 0 keeps the revision and the history.
   bumpRevision: auto
 
 # For backup.copyTo, and for a file in restore.from.

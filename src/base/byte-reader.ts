@@ -54,6 +54,11 @@ export class ByteReader {
     return value === 1;
   }
 
+  /** Reads what ByteWriter.optional has written. */
+  optional<Value>(read: () => Value): Value | undefined {
+    return this.boolean() ? read() : undefined;
+  }
+
   varint(): number {
     let value = 0;
     for (let scale = 1; scale < 2 ** 56; scale *= 128) {

@@ -46,6 +46,12 @@ export class ByteWriter {
     this.uint8(value ? 1 : 0);
   }
 
+  /** Writes whether the value is present, and then lets `write` write it. */
+  optional<Value>(value: Value | undefined, write: (value: Value) => void): void {
+    this.boolean(value !== undefined);
+    if (value !== undefined) write(value);
+  }
+
   /** Writes an integer from 0 to 2^53 - 1. Values below 128 take one byte. */
   varint(value: number): void {
     assert(value >= 0, "a varint is not negative");

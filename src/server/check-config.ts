@@ -4,6 +4,7 @@ import { requireUsableJwt } from "./client-api.ts";
 import type { LoadedConfig } from "./config/server-config.ts";
 import { openLog } from "./log/log.ts";
 import { fitToLimits } from "./process/memory-limit.ts";
+import { checkRootPassword } from "./start/index.ts";
 import { settingsWarnings } from "./start-warnings.ts";
 import { requireCertificates, Security } from "./tls/index.ts";
 
@@ -19,6 +20,7 @@ export async function checkConfig({ config: configured, warnings }: LoadedConfig
     await requireUsableJwt(config);
     await Security.check(config, log);
     requireCertificates(config);
+    checkRootPassword(config);
     for (const warning of settingsWarnings(config)) log.warn(warning);
   } finally {
     await written();

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import path from "node:path";
-import { NEWEST_VERSION } from "../../src/db/replica/index.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { freePorts } from "../support/cluster/ports.ts";
 import { ROOT } from "../support/repository.ts";
@@ -92,6 +91,5 @@ export async function runInProject(
 /** Starts a member from a built package, and resolves with its endpoint. */
 async function startMember(checkout: string, cleanup: AsyncDisposableStack): Promise<string> {
   const member = cleanup.use(await Cluster.start({ product: "keelson", checkout })).member(0);
-  await member.logs(`cluster version ${NEWEST_VERSION}`);
   return new URL(member.clientUrl).host;
 }

@@ -59,12 +59,14 @@ async function assertCurrentAnswers(
   exchanges: readonly Exchange[],
   token?: string,
 ): Promise<void> {
+  const { revision: current } = await post(member, READ_ALL, token);
   for (const { path: route, request, response } of exchanges) {
     const { revision: readAt, ...latest } = Object(request);
     const { revision, ...fields } = Object(response);
     const needsHistory = route === "maintenance/hashkv" || Number(readAt) < Number(revision);
     if (needsHistory) continue;
-    const raised = { ...fields, revision: `${Number(revision) + REVISION_BUMP}` };
+    assert.ok(Number(current) >= Number(revision) + REVISION_BUMP);
+    const raised = { ...fields, revision: current };
     await assertAnswers(member, [{ path: route, request: latest, response: raised }], token);
   }
 }

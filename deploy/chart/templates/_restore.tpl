@@ -10,19 +10,10 @@
 {{ regexFind "^https?://[^/]+/?$" (.Values.restore.from | default "") }}
 {{- end -}}
 
-{{/*
-The amount by which a restore increases the revision, or 0.
-
-The source cluster has usually created revisions after the backup, even without writers, because leases expire. If the
-new cluster reused those revision numbers, resumed watchers would miss events, and fencing tokens would fall.
-*/}}
+{{/* restore.bumpRevision as an integer, or empty for auto. */}}
 {{- define "keelson.bumpRevision" -}}
 {{- $value := .Values.restore.bumpRevision -}}
-{{- if or (kindIs "invalid" $value) (eq (toString $value) "auto") -}}
-  {{- empty (include "keelson.restoreSource" .) | ternary 0 1000000000 -}}
-{{- else -}}
-  {{- int64 $value -}}
-{{- end -}}
+{{- if not (or (kindIs "invalid" $value) (eq (toString $value) "auto")) }}{{ int64 $value }}{{ end -}}
 {{- end -}}
 
 {{/* The container that writes the backup of restore.from to /scratch/backup.db. */}}

@@ -12,12 +12,12 @@ behind the same Service.
 {{- $name := include "keelson.name" . -}}
 {{- $namespace := .Release.Namespace -}}
 {{- $source := include "keelson.restoreSource" . -}}
-{{- $bump := include "keelson.bumpRevision" . | int64 -}}
+{{- $bump := include "keelson.bumpRevision" . -}}
 {{- $previous := (lookup "v1" "ConfigMap" $namespace $name).data -}}
 
 {{- if and $restore.file $restore.from -}}
   {{- fail "set either restore.file or restore.from" -}}
-{{- else if and $bump (not $source) -}}
+{{- else if and (int64 $bump) (not $source) -}}
   {{- fail "restore.bumpRevision needs restore.file or restore.from" -}}
 {{- end -}}
 
@@ -54,8 +54,7 @@ behind the same Service.
 {{- $args = concat $args (list (printf "--initial-cluster=%s=%s" $pod $url) (printf "--initial-advertise-peer-urls=%s" $url)) -}}
 {{- /* Each restore gets a unique cluster ID, even when the same file is restored twice. */ -}}
 {{- $args = append $args (printf "--initial-cluster-token=%s" uuidv4) -}}
-{{- $args = append $args (printf "--bump-revision=%d" $bump) -}}
-{{- if $bump }}{{ $args = append $args "--mark-compacted" }}{{ end -}}
+{{- with $bump }}{{ $args = append $args (printf "--bump-revision=%s" .) }}{{ end -}}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,4 +1,4 @@
-{{- /* Users and roles: a file for `keelson auth apply`, and the Job that applies it. The passwords reach only that Job, as variables. */ -}}
+{{- /* Users and roles: a file for `keelson auth apply`, and the Job that applies it. It receives the passwords as variables. */ -}}
 {{- $auth := .Values.auth -}}
 {{- if or $auth.users $auth.roles -}}
 {{- if not (dig "root" "password" nil $auth.users) -}}

@@ -5,7 +5,7 @@
 // calls with an error that the particular client retries, or delay the call if there is no such error.
 import type { RpcError } from "../../protocol/etcd/index.ts";
 import type { ClientProfile } from "./client-profile.ts";
-import type { Outage } from "./member.ts";
+import type { MemberAvailability, Outage } from "./member.ts";
 import { LOCAL_DATA, type MethodProperties } from "./methods.ts";
 import { failoverError, firstCatchUpError, learnerError, noLeaderError } from "./rejection.ts";
 
@@ -18,6 +18,7 @@ export interface MemberState {
   readonly hasHadLeader: boolean;
   /** See MemberAvailability.hasCaughtUp. */
   readonly hasCaughtUp: boolean;
+  readonly awaits?: MemberAvailability["awaits"];
   readonly isLearner: boolean;
   readonly isDiskSlow: boolean;
 }
@@ -49,6 +50,8 @@ const CATCHING_UP: Outage = { cause: "catching-up", reason: undefined };
 const GRACE = { minMs: 100, maxMs: 5000, shareOfTimeout: 1 / 20 };
 /** The maximum wait for a call that has no deadline and that its client would not retry. */
 const UNRETRIED_WAIT_MS = 60_000;
+/** How long a call waits for the cluster's history to begin. It would wait as long for a leader in its handler. */
+const HISTORY_WAIT_MS = 7000;
 
 /** Returns what a member in this state does with the call. A call that is rejected before it is open has no effect. */
 export function decide(member: MemberState, call: CallState): Decision {
@@ -64,6 +67,12 @@ export function decide(member: MemberState, call: CallState): Decision {
   // Outages precede authorization, which may need a linearizable read.
   const outage = outageFor(member, call);
   if (outage !== undefined) return decideInOutage(outage, call);
+  // Such a call must not wait in its handler, because it was authorized while authentication was still off.
+  if (mustAwaitHistory(member, call)) {
+    if (lacksLeader && !mayAwaitLeader) return reject(noLeaderError(client, member));
+    if (call.hasWaited) return reject(failoverError(client, method, { reason: undefined }));
+    return { type: "wait", limitMs: HISTORY_WAIT_MS };
+  }
   if (call.stage === "arrived") return SERVE;
 
   if (mayAwaitLeader && (!member.hasHadLeader || waitsForElection(call))) return WAIT;
@@ -72,6 +81,11 @@ export function decide(member: MemberState, call: CallState): Decision {
   if (member.isDiskSlow && client.kind === "keelson" && waitsForDisk(call))
     return { type: "reject", error: failoverError(client, method, { reason: undefined }), isSlowDiskFailover: true };
   return SERVE;
+}
+
+/** Until the history has begun, a member only describes itself, and not even that if it will require a login. */
+function mustAwaitHistory({ awaits }: MemberState, { method }: CallState): boolean {
+  return awaits === "authentication" || (awaits === "history" && method.precedesHistory !== true);
 }
 
 /** Ends the streams that would otherwise stay open without receiving anything. */

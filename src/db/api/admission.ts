@@ -76,7 +76,8 @@ export class Admission {
   /** Whether `decide` would serve every call, so that no header needs to be read. */
   private isHealthy(): boolean {
     const { availability, disk, leader, isLearner, isCatchingUp } = this.member;
-    if (availability.outage !== undefined || !availability.hasCaughtUp) return false;
+    if (availability.outage !== undefined || !availability.hasCaughtUp || availability.awaits !== undefined)
+      return false;
     return leader !== 0n && !isLearner && !isCatchingUp && disk.trouble === undefined;
   }
 
@@ -89,6 +90,7 @@ export class Admission {
       leader: leader === 0n ? waitStatus(this.electionTimer !== undefined) : "known",
       hasHadLeader: this.hasHadLeader,
       hasCaughtUp: availability.hasCaughtUp,
+      awaits: availability.awaits,
       isLearner,
       isDiskSlow: disk.trouble !== undefined,
     };

@@ -5,8 +5,9 @@
 // (services/) then reads the store or submits a command, through the Member interface.
 export { type AccessEvent, routeEvent } from "./access/access-log.ts";
 export { authError, isAuthRefusal, requireUser } from "./access/authorization.ts";
-export { preloadBcrypt } from "./access/bcrypt-threads.ts";
+export { BcryptThreads, preloadBcrypt } from "./access/bcrypt-threads.ts";
 export { JWT_ALGORITHMS, type JwtOptions, parseJwtKeys, validateJwtKeys } from "./access/jwt.ts";
+export { PASSWORD_BYTES_MAX } from "./access/passwords.ts";
 export { TokenExpiry } from "./access/token-expiry.ts";
 export { createApi } from "./api.ts";
 export { ApiServer, type ApiServerOptions } from "./api-server.ts";

@@ -30,6 +30,15 @@ type Refused = { readonly refused: AuthRefusal };
 
 const refuse = (refused: AuthRefusal): Refused => ({ refused });
 
+/** Returns the changes that add the user root, and enable authentication. The first login sets the token key. */
+export function enablingWithRoot(passwordHash: string): readonly AuthChange[] {
+  return [
+    { type: "user-add", user: ROOT, passwordHash },
+    { type: "user-grant", user: ROOT, role: ROOT },
+    { type: "enable", tokenKey: new Uint8Array(0) },
+  ];
+}
+
 /** The keys that a user may read and write. */
 interface Grants {
   readonly read: KeySet;

@@ -16,5 +16,5 @@ export {
   type WithPrincipal,
 } from "./auth-change.ts";
 export { readChange, readPrincipal, writeChange, writePrincipal } from "./auth-codec.ts";
-export { type AuthReader, AuthState, ROOT } from "./auth-state.ts";
+export { type AuthReader, AuthState, enablingWithRoot, ROOT } from "./auth-state.ts";
 export { authBucketsOf, restoreUsers } from "./backup.ts";

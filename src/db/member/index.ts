@@ -2,6 +2,7 @@
 // simulator or a test) supplies the clock, the storage and the network. Start reading at start-member.ts.
 export { startAnnouncing } from "./announcer.ts";
 export type { AutoCompaction, MemberConfig } from "./config.ts";
+export { compactsUnderPressure } from "./config.ts";
 export { backupTimeOf, CLOCK_NOTE, notedClock, restoredClockNote } from "./duties/clock-note.ts";
 export { type FoundPlace, findCluster } from "./find-cluster.ts";
 export { deriveClusterId, deriveMemberId, idText } from "./ids.ts";

@@ -46,7 +46,11 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
   // This stub acts like a ReplicaLoop that has ended, so every request that would change the replica is rejected.
   const loop = { handle: () => undefined, isEnded: true };
   // Report an outage so that clients fail over, unless there is no other voter to fail over to.
-  const availability = fixedAvailability(isAlone ? undefined : "disk-full");
+  const fixed = fixedAvailability(isAlone ? undefined : "disk-full");
+  // Without a leader, a history that has not begun never will.
+  const availability = replica.awaitsHistory
+    ? { ...fixedAvailability("disk-full"), awaits: "history" as const }
+    : fixed;
   const member = new ReplicatedMember(
     { clusterId, backupCluster, memberId, replica, loop, clock, peers: NO_PEERS, engines, firstCatchUp, availability },
     { ...config, readOnly: { isAlone } },

@@ -13,9 +13,11 @@ export interface BackupSource {
   readonly clusterId: bigint;
   /** Distinguishes clusters that were bootstrapped with the same flags. See db/replica/cluster/history.ts. */
   readonly historyId?: bigint | undefined;
-  /** Changes with --force-new-cluster, which keeps the history ID. See db/join/epoch.ts. */
+  /** The Unix time in ms at which that history began. */
+  readonly historyTime?: number | undefined;
+  /** Changes with --force-new-cluster, and when all voters have moved. See db/join/epoch.ts. */
   readonly epoch?: bigint | undefined;
-  /** Set if the cluster was restored from a backup: the history ID in that backup, or "unknown" if it had none. */
+  /** The history that the cluster was restored or forced from, or "unknown" if the restored backup named none. */
   readonly restoredHistory?: bigint | "unknown" | undefined;
 }
 
@@ -31,10 +33,10 @@ export interface BackupTime {
 }
 
 export function originBucket(origin: BackupOrigin, time: BackupTime | undefined): BucketRows {
-  const { clusterId, epoch, historyId, restoredHistory, revision } = origin;
+  const { clusterId, epoch, historyId, historyTime, restoredHistory, revision } = origin;
   const times = { timeOfCluster: time?.clusterMs, timeOfWall: time?.wallMs };
   // The rows of a bucket must be sorted by name.
-  const rows = Object.entries({ clusterId, epoch, historyId, restoredHistory, revision, ...times })
+  const rows = Object.entries({ clusterId, epoch, historyId, historyTime, restoredHistory, revision, ...times })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]): Row => [bytesOf(name), bytesOf(`${value}`)]);
   return { name: ORIGIN_BUCKET, rows };
@@ -56,6 +58,7 @@ export function originIn(read: ReadFile): BackupOrigin | undefined {
   return {
     clusterId: required("clusterId"),
     historyId: optional("historyId"),
+    historyTime: rows.has("historyTime") ? Number(required("historyTime")) : undefined,
     epoch: optional("epoch"),
     restoredHistory: rows.get("restoredHistory") === "unknown" ? "unknown" : optional("restoredHistory"),
     revision: Number(required("revision")),

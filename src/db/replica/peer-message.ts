@@ -4,6 +4,7 @@
 import type { LogIndex, Message, NodeId, Term } from "../../raft/index.ts";
 import type { LeaseId, LeaseTtl } from "../mvcc/index.ts";
 import type { ClockReading } from "./leases/cluster-clock.ts";
+import type { ClockSample } from "./leases/voter-clocks.ts";
 import { PROPOSAL_REFUSALS } from "./outcome.ts";
 
 interface Envelope {
@@ -74,6 +75,11 @@ export interface ClockReported extends Envelope, ClockReading {
   readonly type: "ClockReported";
 }
 
+/** Precedes a member's response to a candidate that supports cluster version 8. */
+export interface ClocksSampled extends Envelope, ClockSample {
+  readonly type: "ClocksSampled";
+}
+
 /** A chunk of the leader's store, for a follower that needs entries that were compacted. */
 export interface StoreChunk extends Envelope {
   readonly type: "StoreChunk";
@@ -109,5 +115,6 @@ export type PeerMessage =
   | LeasesAsked
   | LeasesAnswered
   | ClockReported
+  | ClocksSampled
   | StoreChunk
   | StoreChunkResponse;

@@ -15,7 +15,18 @@ type RaftState =
   | "hasForked"
   | "raftStatus";
 type ClusterState =
-  "isLearner" | "voters" | "members" | "wasRemoved" | "historyId" | "alarms" | "clusterVersion" | "stateHashes";
+  | "isLearner"
+  | "voters"
+  | "members"
+  | "wasRemoved"
+  | "historyId"
+  | "history"
+  | "awaitsHistory"
+  | "alarms"
+  | "originOf"
+  | "clusterVersion"
+  | "awaitedMembers"
+  | "stateHashes";
 type Load =
   | "space"
   | "logNeeds"

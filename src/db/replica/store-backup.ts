@@ -2,13 +2,18 @@
 import { AuthState, authBucketsOf } from "../auth/index.ts";
 import type { Backup, BackupSource, BackupTime, Store } from "../mvcc/index.ts";
 import { ClusterState } from "./cluster/cluster-state.ts";
-import { firstMembership } from "./options.ts";
 
-/** The part of a backup's source that a member keeps outside its store. */
-export type BackupCluster = Omit<BackupSource, "historyId">;
+/** The part of a backup's source that a member keeps outside its store. A parent in the store takes precedence. */
+export type BackupCluster = Omit<BackupSource, "historyId" | "historyTime">;
 
 /** Streams a store that has no uncommitted changes, with its users. If `cluster` is given, the file records it. */
 export function backupOfStore(store: Store, cluster?: BackupCluster, time?: BackupTime): Backup {
-  const { historyId } = new ClusterState(store, firstMembership([]), []);
-  return store.backup(authBucketsOf(new AuthState(store)), cluster && { ...cluster, historyId }, time);
+  const { historyId, history, origin } = ClusterState.of(store);
+  const source = cluster && {
+    ...cluster,
+    historyId,
+    historyTime: history?.beganAtMs,
+    restoredHistory: origin?.parent ?? cluster.restoredHistory,
+  };
+  return store.backup(authBucketsOf(new AuthState(store)), source, time);
 }

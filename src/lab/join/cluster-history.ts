@@ -22,8 +22,6 @@ export class ClusterHistory {
   readonly invariants: RaftInvariants;
   /** The keys of the acknowledged writes. Each put uses a new key. */
   readonly acknowledged: string[] = [];
-  /** The members that were removed at cluster version 1, which does not record removed IDs. */
-  readonly unrecordedRemovals = new Set<MemberId>();
   readonly #firstMembers: readonly MemberId[];
   /** An index at or after the last committed change to the member list. */
   #memberListIndex = 0;
@@ -31,8 +29,6 @@ export class ClusterHistory {
   /** `committed` receives each command when it is first committed. */
   constructor({ clusterId, firstMembers }: StoredIdentity, committed: (command: MemberCommand) => void) {
     const ignore = (): void => undefined;
-    const { unrecordedRemovals } = this;
-    let version = 1;
     this.id = clusterId;
     this.#firstMembers = firstMembers.map(({ id }) => id);
     this.invariants = new RaftInvariants({
@@ -42,8 +38,6 @@ export class ClusterHistory {
       listener: {
         committed: (entry) => {
           const command = entry.type === "command" ? decodeProposal(entry.command) : undefined;
-          if (command?.type === "cluster-version") version = command.version;
-          if (command?.type === "member-remove" && version === 1) unrecordedRemovals.add(command.id);
           if (command?.type.startsWith("member-")) this.#memberListIndex = this.commitIndex + 1;
           if (command !== undefined) committed(command);
         },

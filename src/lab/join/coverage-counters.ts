@@ -172,7 +172,6 @@ const EXCLUSIONS = [
   "excluded: every disk wiped",
   // Until then the cluster has version 1, which doesn't record removed IDs, so no peer can tell the member that it was
   // removed. It waits until its data directory is emptied.
-  "excluded: a member removed before all seeds have connected",
   // A second cluster with a new ID is bootstrapped, and the two stay separate.
   "excluded: all seeds wiped, the other members down or cut off",
   // A second cluster that need not stop serving: it was forced despite a leader, other hosts have joined it, or the

@@ -13,7 +13,7 @@ const IN_FLIGHT_MS = 2000;
 /** How long to observe a cluster that cannot recover. Longer than the wait before a bootstrap, and than an election. */
 const OBSERVATION_MS = 5000;
 
-type ExpectedRecovery = "recovers" | "no quorum" | "uncertain quorum" | "two clusters" | "forgotten member";
+type ExpectedRecovery = "recovers" | "no quorum" | "uncertain quorum" | "two clusters";
 
 /** Yields until the cluster has recovered, or has been watched long enough if it can't. Throws RuleBroken. */
 export function* awaitRecovery(stage: JoinStage): Generator<void, void> {
@@ -56,8 +56,7 @@ class RecoveryCheck {
         );
       if (forMs < OBSERVATION_MS) return false;
       // For "two clusters", the exclusion was already recorded when the second cluster was bootstrapped.
-      if (expected === "forgotten member") judge.exclude("excluded: a member removed before all seeds have connected");
-      else if (expected !== "two clusters") judge.exclude("excluded: a majority of the voters wiped");
+      if (expected !== "two clusters") judge.exclude("excluded: a majority of the voters wiped");
     }
     for (const cluster of survivingClusters) cluster.requireWrites(machines);
     return true;
@@ -79,9 +78,8 @@ class RecoveryCheck {
     if (cluster === undefined)
       return machines.some(({ directory }) => directory.identity || directory.isUnreadable) ? "no quorum" : "recovers";
     const quorum = cluster.quorumStateOf(machines);
-    if (quorum !== "lives") return quorum === "lost" ? "no quorum" : "uncertain quorum";
-    const ids = cluster.machinesWithData(machines).flatMap(({ directory }) => directory.identity?.memberId ?? []);
-    return ids.some((id) => cluster.unrecordedRemovals.has(id)) ? "forgotten member" : "recovers";
+    if (quorum === "lives") return "recovers";
+    return quorum === "lost" ? "no quorum" : "uncertain quorum";
   }
 
   /** Describes why the cluster has not recovered yet, or returns undefined if it has. */

@@ -77,7 +77,12 @@ async function copyStore(
   try {
     // etcd is locked out afterwards, so the member must also have enough space to run.
     const logBytes = RESERVE_MIB * 1024 * 1024;
-    const { revision, keys } = await fillDirectory(layout, { identity, backup: etcd.backup, options: {}, logBytes });
+    const { revision, keys } = await fillDirectory(layout, {
+      identity,
+      backup: etcd.backup,
+      recovery: { bump: 0 },
+      logBytes,
+    });
     blockEtcd(layout);
     etcd.requireUnchanged();
     MemberRecord.create(layout.identity, identity); // written last, because it commits the import

@@ -8,6 +8,7 @@ import { gzipSync, zstdCompressSync } from "node:zlib";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { EngineDirectory } from "../../db/adapters/index.ts";
 import { MemoryEngine, Store } from "../../db/mvcc/index.ts";
+import { ClusterState } from "../../db/replica/cluster/cluster-state.ts";
 import { FIRST_ENGINE } from "../../db/replica/index.ts";
 import { loadConfig, type ServerConfig } from "../config/server-config.ts";
 import { dataLayout } from "../identity/index.ts";
@@ -57,15 +58,14 @@ test("restore rejects a data directory that already contains a member", async ()
   await assert.rejects(again, /\/a already has the data of a member; choose a new directory$/);
 });
 
-test("a bumped revision is compacted, so that no watcher of the old cluster misses events", async () => {
+test("a restore leaves the revision to the first leader, and tells it the minimum increase", async () => {
   const directory = temporaryDirectory();
   const { identity, revision, keys } = await restore(directory, "a", withHash(pagesWith("a", "b")), {
     bumpRevision: 1000,
   });
-  assert.deepEqual([revision, keys], [1003, 2]);
+  assert.deepEqual([revision, keys], [3, 2]);
   const engines = new EngineDirectory(dataLayout(config(directory, "a")).store, { identity, onFailure: assert.fail });
-  const store = new Store(engines.open(FIRST_ENGINE));
-  assert.deepEqual([store.revision, store.compactRevision, store.liveKeys], [1003, 1003, 2]);
+  assert.equal(ClusterState.of(new Store(engines.open(FIRST_ENGINE))).recovery?.bump, 1000);
   await engines.close();
 });
 
@@ -93,7 +93,7 @@ test("restore rejects a revision too close to 2^53, including after --bump-revis
   );
   const high = backupAt(9e15 - 5);
   await assert.rejects(restore(directory, "a", high, { bumpRevision: 6 }), /--bump-revision must be at most 5$/);
-  assert.equal((await restore(directory, "a", high, { bumpRevision: 5 })).revision, 9e15);
+  assert.equal((await restore(directory, "a", high, { bumpRevision: 5 })).revision, 9e15 - 5);
 });
 
 test("a compressed or archived backup is rejected with its format, also with --skip-hash-check", async () => {

@@ -4,7 +4,7 @@ import { JWT_ALGORITHMS, type JwtOptions, parseJwtKeys } from "../../db/api/inde
 import { readCredentialFileSync } from "../../platform/input/index.ts";
 import { CertificateError, pemOf, privateKeyIn, publicKeyIn } from "../../platform/pki/index.ts";
 import { ServerConfigError } from "./config-error.ts";
-import { integerValue, valueParser } from "./values.ts";
+import { integerValue, textValue, valueParser } from "./values.ts";
 
 const ALLOWED = `simple, or jwt,sign-method=METHOD,priv-key=FILE,pub-key=FILE,ttl=5m, where METHOD is one of ${JWT_ALGORITHMS.join(" ")}`;
 
@@ -34,6 +34,12 @@ export const AUTH_FLAGS = {
     value: integerValue({ from: 0, to: 2 ** 31, unit: "seconds" }),
     default: "0",
     help: "seconds after which an unused simple token expires; default: never",
+  },
+  "initial-root-password-file": {
+    group: "security",
+    value: textValue(),
+    default: "",
+    help: "file with the password of root; a new or restored cluster without users enables authentication before it serves",
   },
   "bcrypt-cost": {
     group: "security",

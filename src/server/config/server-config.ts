@@ -33,10 +33,10 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly initialClusterState: "new" | "existing" | "auto";
   /** --initial-cluster-token was given. */
   readonly isTokenExplicit?: boolean;
-  /** --auto-compaction-under-pressure was given. */
-  readonly isPressureFlagExplicit?: boolean;
-  /** --auto-compaction-retention was given as 0, which asks for the complete history. */
-  readonly retainsAllHistory?: boolean;
+  /** --auto-compaction-under-pressure=if-new was given, and is not merely the default. */
+  readonly asksIfNew?: boolean;
+  /** --initial-root-password-file */
+  readonly rootPasswordFile?: string | undefined;
   /** Whether lease TTLs keep counting down while the member is stopped. Only for an embedded member without ports. */
   readonly carriesLeases?: boolean;
   /** Suppresses the startup warning about a data volume that is too small for the quota. */
@@ -177,7 +177,7 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
     autoCompaction,
     compactionUnderPressure:
       retainsAllHistory && !isPressureFlagExplicit ? "off" : values["auto-compaction-under-pressure"],
-    isPressureFlagExplicit,
+    asksIfNew: isPressureFlagExplicit && values["auto-compaction-under-pressure"] === "if-new",
     retainsAllHistory,
     endsSpaceAlarm: values["initial-cluster-state"] === "auto",
     startDefragmentBytesMin: values["bootstrap-defrag-threshold-megabytes"] * 1024 ** 2,
@@ -203,6 +203,7 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
       ? values["auth-token-ttl"] * 1000 || ETCD_TOKEN_TTL_MS
       : undefined,
     bcryptCost: values["bcrypt-cost"],
+    rootPasswordFile: values["initial-root-password-file"] || undefined,
   };
 }
 

@@ -17,8 +17,6 @@ export type StartConfig = Pick<
   | "isTokenExplicit"
   | "forceNewCluster"
   | "forceDespiteLeader"
-  | "compactionUnderPressure"
-  | "isPressureFlagExplicit"
-  | "retainsAllHistory"
+  | "asksIfNew"
 > &
   Pick<MemberConfig, "replicaLimits">;

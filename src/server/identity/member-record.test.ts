@@ -44,7 +44,7 @@ test("--force-new-cluster applies once while it stays set, and again after a sta
 
 test("MemberRecord.started and beganForcing report each cleared status flag once", () => {
   const { open } = created({ ...IDENTITY, isCopy: true, unfit: "rolled-back" });
-  const settings = { peerUrls: ["http://a"], compactsUnderPressure: false };
+  const settings = { peerUrls: ["http://a"] };
   assert.deepEqual([open().started(settings), open().started(settings)], [["copy", "rolled-back"], []]);
   open().foundUnfit("corrupt");
   assert.deepEqual(open().beganForcing(5n, undefined), ["corrupt"]);
@@ -84,7 +84,7 @@ test("MemberRecord never overwrites another member's identity file", () => {
 test("an identity file that already breaks an invariant does not prevent startup", () => {
   const { file, open } = created();
   writeFileSync(file, identityText({ ...IDENTITY, isRelocating: true }));
-  open().started({ peerUrls: ["http://a"], compactsUnderPressure: false });
+  open().started({ peerUrls: ["http://a"] });
   assert.deepEqual(readIdentity(file)?.peerUrls, ["http://a"]);
 });
 

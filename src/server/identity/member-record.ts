@@ -3,7 +3,7 @@
 //   transition           sets                                          clears
 //   create               the ids, the origin, catchingUp, formerIds, beganWithoutLog
 //   openedLog            logCreated, forced                            forcing
-//   started              peerUrls, compacts*                           moveId, isCopy, unfit, isLearner
+//   started              peerUrls                                      moveId, isCopy, unfit, isLearner
 //   caughtUp                                                           catchingUp
 //   foundCopy            isCopy
 //   foundOriginal                                                      isCopy
@@ -94,30 +94,14 @@ export class MemberRecord {
   }
 
   /** Records that the member is starting with these settings. Clears and returns the flags that prevented voting. */
-  started({
-    peerUrls,
-    compactsUnderPressure,
-    compactsByDefault = false,
-  }: {
-    peerUrls: readonly string[];
-    compactsUnderPressure: boolean;
-    compactsByDefault?: boolean;
-  }): readonly VotingBlocker[] {
+  started({ peerUrls }: { readonly peerUrls: readonly string[] }): readonly VotingBlocker[] {
     assert(!this.#identity.forked, "a diverged member can start only in a new epoch");
     const blockers = votingBlockersOf(this.#identity);
     const last = this.#identity;
-    const marks = {
-      compactsUnderPressure: compactsUnderPressure || undefined,
-      compactsByDefault: compactsByDefault || undefined,
-    };
-    const isUnchanged =
-      last.peerUrls?.join() === peerUrls.join() &&
-      last.compactsUnderPressure === marks.compactsUnderPressure &&
-      last.compactsByDefault === marks.compactsByDefault;
+    const isUnchanged = last.peerUrls?.join() === peerUrls.join();
     if (isUnchanged && (last.moveId ?? last.isLearner) === undefined && blockers.length === 0) return [];
     this.#write({
       peerUrls,
-      ...marks,
       moveId: undefined,
       isLearner: undefined,
       ...NO_VOTING_BLOCKERS,

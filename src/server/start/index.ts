@@ -16,6 +16,6 @@ export type { StorageAdapters } from "../storage/storage-adapters.ts";
 export type { UndecidedCause } from "./auto-start.ts";
 export { DataLossError, RemovedMemberError } from "./data-loss.ts";
 export { type OpenedMember, openMember } from "./open-member.ts";
-export { mayCompactUnderPressure } from "./pressure-marks.ts";
 export { runAndRejoin } from "./rejoin.ts";
+export { checkRootPassword, hashRootPassword } from "./root-password.ts";
 export type { StartEvents } from "./start-host.ts";

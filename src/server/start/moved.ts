@@ -15,7 +15,10 @@ export function beginMove(
   {
     recorded,
     runtime,
-  }: { readonly recorded: Omit<RecordedMembership, "removedIds" | "historyId">; readonly runtime: Runtime },
+  }: {
+    readonly recorded: Pick<RecordedMembership, "members" | "voters" | "lastTerm" | "lastIndex" | "commitIndex">;
+    readonly runtime: Runtime;
+  },
 ): MovedReport {
   const { clusterId, epoch, memberId: id } = record.identity;
   const moveId = record.identity.moveId ?? randomId64(runtime);

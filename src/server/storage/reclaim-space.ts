@@ -5,9 +5,16 @@ import { existsSync, globSync, readdirSync, rmSync, statSync, truncateSync } fro
 import path from "node:path";
 import { isSystemError, messageOf, runAllSteps } from "../../base/index.ts";
 import { freeBytes, NodeDisk } from "../../db/adapters/index.ts";
-import type { EventLog } from "../../db/member/index.ts";
+import { compactsUnderPressure, type EventLog } from "../../db/member/index.ts";
 import { COMMIT_BYTES, FULL_SEGMENT_BYTES, RESERVE_BYTES, SEGMENT_COPY_FLOOR_BYTES } from "../../db/mvcc/index.ts";
-import { nodeIdOf, recoveringStore, StoreTooLargeError, trimmingLog } from "../../db/replica/index.ts";
+import {
+  historyIn,
+  legacyFactsOf,
+  nodeIdOf,
+  recoveringStore,
+  StoreTooLargeError,
+  trimmingLog,
+} from "../../db/replica/index.ts";
 import {
   CorruptionError,
   DEFAULT_SEGMENT_BYTES,
@@ -20,6 +27,7 @@ import {
   type Work,
 } from "../../db/wal/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
+import type { ServerConfig } from "../config/server-config.ts";
 import { type DataLayout, lockData, type MemberIdentity, readIdentity } from "../identity/index.ts";
 import { memoryBudget } from "../process/memory-limit.ts";
 import { readStores } from "./read-only-files.ts";
@@ -35,12 +43,23 @@ interface DiskState {
   readonly hasSpace: boolean;
   /** Whether the disk would be nearly full even without the store, so that no compaction can help. */
   readonly isFilledByOthers: boolean;
+  /** Set if nothing was reclaimed, because the member would not use the space for a compaction. */
+  readonly keepsHistory?: true;
 }
+
+type CompactionConfig = Pick<ServerConfig, "compactionUnderPressure" | "asksIfNew">;
 
 const NO_KNOWN_SHORTAGE: DiskState = { hasSpace: true, isFilledByOthers: false };
 
-/** Reclaims disk space if less than RESERVE_BYTES is free. It leaves a file error for the startup to report. */
-export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "warn">): Promise<DiskState> {
+/**
+ * Reclaims disk space if less than RESERVE_BYTES is free. With `config`, it does so only for a member that compacts
+ * under pressure. It leaves a file error for the startup to report.
+ */
+export async function reclaimDiskSpace(
+  layout: DataLayout,
+  log: Pick<EventLog, "warn">,
+  config?: CompactionConfig,
+): Promise<DiskState> {
   if (!existsSync(layout.store) || freeBytes(layout.store) >= RESERVE_BYTES) return NO_KNOWN_SHORTAGE;
   const bytesBefore = freeBytes(layout.store);
   await using resources = new AsyncDisposableStack();
@@ -48,7 +67,9 @@ export async function reclaimDiskSpace(layout: DataLayout, log: Pick<EventLog, "
     resources.adopt(await lockData(layout), (lock) => lock.release());
     const identity = readIdentity(layout.identity);
     if (identity === undefined || !identity.logCreated || identity.forked) return NO_KNOWN_SHORTAGE;
-    const { neededBytes, storeBytes } = await trim(layout, identity, resources);
+    const trimmed = await trim(layout, identity, { resources, config });
+    if (trimmed === "keeps-history") return { ...NO_KNOWN_SHORTAGE, keepsHistory: true };
+    const { neededBytes, storeBytes } = trimmed;
     const bytes = freeBytes(layout.store);
     if (bytes > bytesBefore)
       log.warn({ bytesBefore, bytes }, "the disk is nearly full; compacted the log to reclaim space");
@@ -77,8 +98,8 @@ export function reducedSegmentBytes({ wal }: DataLayout): number | undefined {
 async function trim(
   layout: DataLayout,
   identity: MemberIdentity,
-  resources: AsyncDisposableStack,
-): Promise<{ readonly neededBytes: number; readonly storeBytes: number }> {
+  { resources, config }: { readonly resources: AsyncDisposableStack; readonly config: CompactionConfig | undefined },
+): Promise<{ readonly neededBytes: number; readonly storeBytes: number } | "keeps-history"> {
   const names = existsSync(layout.wal) ? readdirSync(layout.wal) : [];
   for (const file of names.filter(isTemporaryLogFile)) rmSync(path.join(layout.wal, file));
   const engines = resources.adopt(readStores(layout, identity), (stores) => stores.close());
@@ -99,6 +120,11 @@ async function trim(
   const opened = runAllSteps(
     recoveringStore({ recovered, engines, firstMembers: identity.firstMembers, capacityBytes }),
   );
+  if (
+    config !== undefined &&
+    !compactsUnderPressure(config, historyIn(opened.store) ?? legacyFactsOf(identity, config))
+  )
+    return "keeps-history";
   engines.removeOldGenerations(opened.engine);
   // Free the unused end of the last segment. Even after a clean shutdown, trimming appends to it, so startup copies it.
   if (isTight) truncateSync(path.join(layout.wal, wal.tail.name), wal.tail.bytes);

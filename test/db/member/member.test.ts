@@ -23,16 +23,11 @@ test("each member publishes its name and client URLs before it is ready", async 
 });
 
 for (const change of ["members", "users"]) {
-  test(`a new cluster accepts a change of ${change} as soon as it serves a read`, async () => {
+  test(`a new cluster accepts a change of ${change} before its first members are in the log`, async () => {
     await using cluster = MemoryCluster.create({ size: 1 });
     void cluster.at(0).start();
     const { member } = cluster.at(0);
-    await member.linearize();
-    assert.equal(
-      wholeReplica(member).isBootstrapped,
-      false,
-      "the test must come before the first members are in the log",
-    );
+    assert.equal(wholeReplica(member).isBootstrapped, false);
     if (change === "members") await member.cluster.add({ peerUrls: ["http://m2:2380"], isLearner: true }, "cluster");
     else await member.changeUsers({ type: "auth", change: { type: "role-add", role: "r" }, by: "cluster" });
     assert.equal(member.cluster.members().length + member.auth.roles.length, 2);

@@ -1,7 +1,7 @@
 // Tests clusters that are restored from a backup, including a cluster in which one member was not restored.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AuthState } from "../../../src/db/auth/index.ts";
+import { REVISION_BUMP } from "../../../src/db/replica/index.ts";
 import { Cluster } from "./cluster.ts";
 
 const put = (key: string) =>
@@ -33,19 +33,19 @@ for (const hasLog of [true, false]) {
   });
 }
 
-test("restoring with auth enabled sets cluster version 3, which keeps older members out", () => {
+test("a restored store keeps older members out, and is raised by whichever member leads first", () => {
   const cluster = new Cluster({ seed: 1, voters: 3, isWatched: false });
-  const addUsers = (store: ConstructorParameters<typeof AuthState>[0]): void => {
-    const auth = new AuthState(store);
-    for (const change of [
-      { type: "user-add", user: "root", passwordHash: "hash" },
-      { type: "user-grant", user: "root", role: "root" },
-      { type: "enable", tokenKey: new Uint8Array(0) },
-    ] as const)
-      assert.deepEqual(auth.apply({ type: "auth", change, by: "cluster" }), { type: "auth" });
-  };
-  const host = cluster.host(1n);
-  host.restore(() => undefined, { hasLog: true, addUsers });
-  host.start(); // without peers, it cannot negotiate a version
-  assert.equal(host.replica.clusterVersion, 3);
+  const restored = [cluster.host(1n), cluster.host(2n)];
+  for (const host of restored) {
+    host.restore((store) => store.apply(put("k")), { hasLog: true, bump: 1 });
+    host.start();
+    assert.deepEqual([host.replica.peerVersionMin, host.replica.awaitsHistory], [8, true]);
+  }
+  cluster.host(3n).start();
+  cluster.propose(cluster.awaitLeader(), put("new"));
+  cluster.converge();
+  for (const { replica } of cluster.up) {
+    const { revision, compactRevision } = replica.watchable.store;
+    assert.deepEqual([revision, compactRevision, replica.awaitsHistory], [REVISION_BUMP + 3, REVISION_BUMP + 2, false]);
+  }
 });

@@ -90,6 +90,10 @@ const extremeCommand = unionOf<MemberCommand>({
   "member-publish": { id: memberId, name: text, clientUrls: texts },
   bootstrap: { members: fc.tuple(fc.record({ id: memberId, name: text, peerUrls: texts, clientUrls: texts })) },
   "cluster-version": { version: fc.nat(NEWEST_VERSION) },
+  "begin-history": {
+    history: fc.record({ id: memberId, beganAtMs: fc.nat(), compactsByDefault: fc.boolean() }),
+    revision: fc.option(fc.nat(), { nil: undefined }),
+  },
   alarm: {
     action: fc.constantFrom("activate", "deactivate"),
     alarm: fc.record({ memberId, type: fc.constantFrom("nospace", "corrupt") }),

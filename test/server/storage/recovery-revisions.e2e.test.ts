@@ -87,16 +87,39 @@ test("after a restore, fencing tokens rise and a resumed watch fails, unless --b
     await cluster.startMembers();
     return output;
   };
-  assert.match(await restore(), /revision 1000000003\n/);
+  assert.match(await restore(), /revision 3\n/);
   await assertRevisionsRose(member, lastToken);
+  const restoredToken = await writeAhead(member);
+  await restore("--bump-revision=7", "--mark-compacted");
+  await assertRevisionsRose(member, restoredToken);
   assert.match(await restore("--bump-revision=0"), /revision 3\n/);
   assert.equal(await keelson("get", "key", "--rev=2", `--endpoints=${member.clientUrl}`), "key\nold\n");
 
   const offline = (...flags: readonly string[]) =>
     runKeelson(["snapshot", "restore", file, `--data-dir=${temporaryDirectory()}`, ...flags]);
-  assert.match((await offline("--bump-revision=2000000000")).stdout, /revision 2000000003\n/);
-  assert.match((await offline("--bump-revision=7", "--mark-compacted")).stdout, /revision 10\n/);
   assert.match((await offline("--bump-revision=0", "--mark-compacted")).stderr, /needs a --bump-revision above 0/);
+});
+
+test("each recovery of several members starts above the last, also from a recovered cluster's backup", async () => {
+  await using cluster = await Cluster.start({ product: "keelson", size: 2 });
+  const member = cluster.member(0);
+  const save = async (name: string): Promise<string> => {
+    const file = path.join(cluster.directory, name);
+    await keelson("snapshot", "save", file, `--endpoints=${cluster.endpoints}`);
+    return file;
+  };
+  const restore = async (file: string): Promise<void> => {
+    const lastToken = await writeAhead(member);
+    await Promise.all(cluster.members.map(wipe));
+    for (const each of cluster.members) await keelson("snapshot", "restore", file, ...each.flags);
+    await cluster.startMembers();
+    await assertRevisionsRose(member, lastToken);
+  };
+  for (const name of ["original.db", "restored.db"]) {
+    const file = await save(name);
+    await restore(file);
+    await restore(file);
+  }
 });
 
 test("after `restoreFrom`, fencing tokens rise", async () => {
@@ -108,14 +131,11 @@ test("after `restoreFrom`, fencing tokens rise", async () => {
   await using restored = await open({ dir: temporaryDirectory(), restoreFrom });
   const restoredToken = await fencingToken(restored);
   assert.ok(restoredToken > lastToken);
-  // The manual's way to restore the same backup again.
-  const dir = temporaryDirectory();
-  await keelson("snapshot", "restore", restoreFrom, `--data-dir=${dir}`, "--bump-revision=2000000000");
-  await using again = await open({ dir });
+  await using again = await open({ dir: temporaryDirectory(), restoreFrom });
   assert.ok((await fencingToken(again)) > restoredToken);
 });
 
-test("after forcing a lagging survivor, fencing tokens rise and a resumed watch fails", async () => {
+test("after forcing one lagging survivor and then another, fencing tokens rise and a resumed watch fails", async () => {
   await using cluster = await Cluster.start({ product: "keelson", size: 3 });
   const survivor = cluster.member(0);
   await write(survivor, "key");
@@ -126,6 +146,10 @@ test("after forcing a lagging survivor, fencing tokens rise and a resumed watch 
   assert.equal(await read(survivor, "key"), "1");
   await assertRevisionsRose(survivor, lastToken);
   assert.doesNotMatch(survivor.log, /member update/);
+  const forcedToken = await writeAhead(survivor);
+  await survivor.kill();
+  await force(cluster.member(1));
+  await assertRevisionsRose(cluster.member(1), forcedToken);
 });
 
 test("a forced member keeps the transactions in its log, skips revisions once, and gives a new member its data", async () => {
@@ -134,6 +158,8 @@ test("a forced member keeps the transactions in its log, skips revisions once, a
   const revision = await countAndKill(cluster);
   await force(survivor);
   await assertBackedUp(survivor);
+  const raised = Number((await post(survivor, { path: "kv/range", request: { key: base64("counter") } }))["revision"]);
+  assert.ok(raised > revision + BILLION);
   await survivor.kill();
   await cluster.startMembers([survivor]);
   const joiner = await cluster.createJoiner("joiner");
@@ -142,7 +168,7 @@ test("a forced member keeps the transactions in its log, skips revisions once, a
   await using joined = clientOf(joiner);
   assert.equal((await joined.getKey("counter"))?.modRevision, revision);
   assert.equal(await read(joiner, "counter"), "30");
-  assert.equal((await joined.put("next", "1")).header.revision, revision + BILLION + 1);
+  assert.equal((await joined.put("next", "1")).header.revision, raised + 1);
   const hashOf = (member: MemberProcess) => post(member, { path: "maintenance/hash", request: {} });
   await eventually("the stores are equal", async () => assert.deepEqual(await hashOf(joiner), await hashOf(survivor)));
 });
@@ -177,11 +203,11 @@ test("forcing keeps the users, the leases and the TTLs that are only in the log"
 });
 
 const FORCED_LOG = "src/server/storage/forced-log.ts";
-for (const [step, file, find, bumps] of [
-  ["while it writes the backup", "src/server/storage/save-backup.ts", "yield Buffer.concat([...pending,", 1],
-  ["before it raises the revision", FORCED_LOG, "const from = store.revision;", 1],
-  ["before it replaces the log", FORCED_LOG, "const work = storage.wal.append([batch]);", 2],
-  ["after it has replaced the log", FORCED_LOG, "const { snapshot, entries, hardState } = recovered;", 1],
+for (const [step, file, find] of [
+  ["while it writes the backup", "src/server/storage/save-backup.ts", "yield Buffer.concat([...pending,"],
+  ["before it ends the history", FORCED_LOG, "endHistory(store, {"],
+  ["before it replaces the log", FORCED_LOG, "const work = storage.wal.append([batch]);"],
+  ["after it has replaced the log", FORCED_LOG, "const { snapshot, entries, hardState } = recovered;"],
 ] as const)
   test(`a member that is killed ${step} completes the forcing, even without the flag`, async () => {
     await using cluster = await Cluster.start({ product: "keelson", size: 3 });
@@ -202,7 +228,8 @@ for (const [step, file, find, bumps] of [
     await cluster.startMembers([survivor]);
     await using client = clientOf(survivor);
     const { header, kvs } = await client.get("counter");
-    assert.deepEqual([header.revision, kvs[0]?.modRevision], [revision + bumps * BILLION, revision]);
+    assert.ok(header.revision > revision + BILLION);
+    assert.equal(kvs[0]?.modRevision, revision);
     assert.equal((await client.cluster.members()).length, 1);
     await assertBackedUp(survivor);
   });
@@ -239,6 +266,6 @@ test("forcing continues without a backup that does not fit, and says so", { skip
     assert.deepEqual(files().filter((file) => /before-force/.test(file)), []);
     await using client = new Client({ endpoints: [survivor.clientUrl] });
     assert.equal((await client.getKey("key11")).value.length, MIB);
-    assert.equal((await client.put("new", "key")).header.revision, 1_000_000_014);`,
+    assert.ok((await client.put("new", "key")).header.revision > 1_000_000_014);`,
   );
 });

@@ -88,10 +88,13 @@ export function authCommand(): Command {
 async function apply(file: string, flags: DatabaseFlags): Promise<void> {
   continueWhenOutputIsClosed();
   // Imported lazily, because no other subcommand needs the YAML and schema parsers.
-  const [{ readUsersFile }, { applyUsers }] = await Promise.all([
+  const [{ readUsersFile }, { acceptedPassword, applyUsers }] = await Promise.all([
     import("../users-file.ts"),
     import("../apply-users.ts"),
   ]);
   const declared = readUsersFile(file, process.env);
-  await inSession(flags, (session) => retryTransient(session, () => applyUsers(session, declared)));
+  const password = await acceptedPassword(flags);
+  await inSession({ ...flags, ...(password !== undefined && { password }) }, (session) =>
+    retryTransient(session, () => applyUsers(session, declared)),
+  );
 }

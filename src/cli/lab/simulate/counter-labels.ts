@@ -68,8 +68,6 @@ const LABELS: Readonly<Record<string, string>> = {
   "faults after answering a newcomer": "faults after accepting a join request",
   "faults after a first answer to a leader": "faults after a first response to a leader",
   "faults after a change of a file": "faults after a file operation",
-  "excluded: a member removed before all seeds have connected":
-    "excluded: a member removed before all initial members connected",
   "excluded: all seeds wiped, the other members down or cut off":
     "excluded: all initial members wiped, the others unreachable",
   "excluded: a CORRUPT alarm without a sound majority": "excluded: a CORRUPT alarm without a healthy majority",

@@ -129,6 +129,14 @@ const anyMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   }),
   fc.record({ type: fc.constant("ClockReported" as const), ...head, term: count, timeMs: count }),
   fc.record({
+    type: fc.constant("ClocksSampled" as const),
+    ...head,
+    term: count,
+    timeMs: count,
+    wallMs: count,
+    isSynchronized: fc.boolean(),
+  }),
+  fc.record({
     type: fc.constant("LeasesAnswered" as const),
     ...head,
     incarnation: count,

@@ -23,6 +23,7 @@ export const REPLICA_MESSAGE_NUMBERS = {
   StoreChunk: 68,
   StoreChunkResponse: 69,
   ClockReported: 70,
+  ClocksSampled: 71,
 } as const satisfies Readonly<Record<ReplicaMessage["type"], number>>;
 
 const LEASE_ACTIONS = ["keep-alive", "time-to-live"] as const satisfies readonly LeaseRequest["action"][];
@@ -68,6 +69,11 @@ export function writeReplicaMessage(writer: ByteWriter, message: ReplicaMessage)
     case "ClockReported":
       writer.float64(message.term);
       return writer.float64(message.timeMs);
+    case "ClocksSampled":
+      writer.float64(message.term);
+      writer.float64(message.timeMs);
+      writer.float64(message.wallMs);
+      return writer.boolean(message.isSynchronized);
     default:
       return unreachable(message);
   }
@@ -115,6 +121,10 @@ export function readReplicaMessage(
     }
     case "ClockReported":
       return { type, ...envelope, term: reader.integer(), timeMs: reader.integer() };
+    case "ClocksSampled": {
+      const times = { term: reader.integer(), timeMs: reader.integer(), wallMs: reader.integer() };
+      return { type, ...envelope, ...times, isSynchronized: reader.boolean() };
+    }
     default:
       return unreachable(type);
   }

@@ -16,7 +16,7 @@ import { type Call, cancelledError } from "../service.ts";
 import { type PendingSignIn, SignInQueue } from "./sign-in-queue.ts";
 
 /** bcrypt ignores any further bytes. */
-const PASSWORD_BYTES_MAX = 72;
+export const PASSWORD_BYTES_MAX = 72;
 /** The number of characters in a hash after the version and the cost. */
 const SALT_AND_HASH_LENGTH = 53;
 /** Version, cost from 4 to 31, salt and hash. */

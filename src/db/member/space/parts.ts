@@ -1,6 +1,6 @@
 // Dependencies and helpers shared by the background tasks that manage storage space (see space-keeper.ts).
 import type { Clock } from "../../../base/index.ts";
-import type { Replica } from "../../replica/index.ts";
+import type { HistoryFacts, Replica } from "../../replica/index.ts";
 import type { MemberConfig } from "../config.ts";
 import type { EngineMaintenance, EventLog, MemberObserver, NoteFiles, Volume } from "../ports.ts";
 import type { ReplicatedMember } from "../replicated-member.ts";
@@ -8,11 +8,12 @@ import type { ReplicatedMember } from "../replicated-member.ts";
 export interface SpaceParts {
   readonly member: ReplicatedMember;
   /** The same replica as `member.replica`, with the methods that change its state. */
-  readonly replica: Pick<Replica, "setDiskSpace" | "deletionBudget" | "commitSoon" | "onAlarmCommand">;
+  readonly replica: Pick<Replica, "setDiskSpace" | "deletionBudget" | "commitSoon" | "enablePressureCompaction">;
   readonly config: MemberConfig;
   readonly clock: Clock;
   readonly storage: {
     readonly notes: NoteFiles;
+    readonly legacyHistory?: HistoryFacts | undefined;
     readonly engines: Pick<EngineMaintenance, "sizes" | "freeBytes" | "freeSpace" | "copyBytes">;
     readonly logVolume?: Volume | undefined;
   };

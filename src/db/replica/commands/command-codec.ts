@@ -26,6 +26,7 @@ import {
 import type { Entry } from "../../../raft/index.ts";
 import { readChange, readPrincipal, writeChange, writePrincipal } from "../../auth/index.ts";
 import type { LeaseCheckpoint } from "../../mvcc/index.ts";
+import { readHistory, writeHistory } from "../cluster/history.ts";
 import type { MemberCommand } from "./member-command.ts";
 import {
   readDeleteRange,
@@ -70,6 +71,7 @@ const TYPES = [
   "auth",
   "lease-expire",
   "increment",
+  "begin-history",
 ] as const satisfies readonly MemberCommand["type"][];
 
 const TYPE_NUMBERS: ReadonlyMap<string, number> = new Map(TYPES.map((type, number) => [type, number]));
@@ -243,6 +245,10 @@ function writeCommand(writer: ByteWriter, command: MemberCommand): void {
       return writer.int64(command.alarm.memberId);
     case "cluster-version":
       return writer.varint(command.version);
+    case "begin-history":
+      writeHistory(writer, command.history);
+      writer.optional(command.revision, (revision) => writer.uint64(revision));
+      return writer.optional(command.rootPasswordHash, (hash) => writer.text(hash));
     case "auth":
       return writeChange(writer, command.change);
     case "lease-expire":
@@ -295,6 +301,13 @@ function readCommand(reader: ByteReader, type: MemberCommand["type"]): MemberCom
     }
     case "cluster-version":
       return { type, version: reader.varint() };
+    case "begin-history":
+      return {
+        type,
+        history: readHistory(reader),
+        revision: reader.optional(() => reader.uint64()),
+        rootPasswordHash: reader.optional(() => reader.text()),
+      };
     case "auth":
       return { type, change: readChange(reader) };
     case "lease-expire":

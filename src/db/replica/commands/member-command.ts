@@ -3,6 +3,7 @@
 import type { Alarm, ClusterMember, MemberAttributes, MemberId } from "../../../base/index.ts";
 import type { AuthCommand, AuthRefusal, AuthResult, WithPrincipal } from "../../auth/index.ts";
 import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
+import type { History } from "../cluster/history.ts";
 
 /**
  * Adds, removes or promotes a member. The leader validates the command, and appends a Raft membership entry after it.
@@ -17,9 +18,20 @@ export type MembershipCommand =
   | { readonly type: "member-remove"; readonly id: MemberId }
   | { readonly type: "member-promote"; readonly id: MemberId };
 
+/** Stores the record of the cluster's history, and raises the cluster version to 8. See cluster/leader-history.ts. */
+export interface BeginHistoryCommand {
+  readonly type: "begin-history";
+  readonly history: History;
+  /** If set, the store is raised to this revision, and compacted there. */
+  readonly revision?: number | undefined;
+  /** If set, the user root is added with this bcrypt hash, and authentication is enabled. */
+  readonly rootPasswordHash?: string | undefined;
+}
+
 /** Changes the cluster state. */
 export type ClusterCommand =
   | MembershipCommand
+  | BeginHistoryCommand
   /** Replaces a member's peer URLs. */
   | { readonly type: "member-update"; readonly id: MemberId; readonly peerUrls: readonly string[] }
   /** A member publishes its name and client URLs when it has started, as in etcd. */
@@ -31,14 +43,12 @@ export type ClusterCommand =
     }
   /** Records the initial members. The first leader proposes it. */
   | { readonly type: "bootstrap"; readonly members: readonly MemberAttributes[] }
-  /** Raises the cluster version. The leader proposes it once every member supports that version. */
+  /** Raises the cluster version of an old log. */
   | { readonly type: "cluster-version"; readonly version: number }
   | { readonly type: "alarm"; readonly action: "activate" | "deactivate"; readonly alarm: Alarm };
 
 /** Everything that can be proposed. */
 export type MemberCommand = (Command | ClusterCommand | AuthCommand) & WithPrincipal;
-
-export type AlarmCommand = Extract<MemberCommand, { readonly type: "alarm" }>;
 
 /**
  * The reasons for which a command can be rejected when it is proposed or applied. A rejected command changes nothing.

@@ -5,7 +5,7 @@ import { ClusterClock } from "./cluster-clock.ts";
 test("cluster time is the leader's last reported time plus the locally elapsed time", () => {
   const clock = new ClusterClock(undefined, 9_000_000);
   clock.reported({ term: 1, timeMs: 500_000 }, 9_001_000);
-  clock.lead(2);
+  clock.lead({ term: 2, timeMs: clock.timeAt(9_002_000) }, 9_002_000);
   assert.equal(clock.timeAt(9_041_000), 540_000);
 });
 

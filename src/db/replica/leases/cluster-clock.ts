@@ -3,7 +3,7 @@
 // Problem: a TTL must keep running through restarts and leader changes. But a wall-clock deadline would expire a key
 // early on a machine whose clock is ahead.
 //
-// Idea: members never compare their clocks. The leader keeps the cluster time, and writes a reading of it into every
+// Idea: running members never compare their clocks. The leader keeps the cluster time, and writes a reading of it into every
 // entry that sets or checks a deadline. Every other member takes the leader's newest reading, and adds the time that
 // has passed locally since the reading arrived. A reading is already old when it arrives, so a member's cluster time
 // may lag behind the leader's, but is never ahead of it.
@@ -16,6 +16,8 @@
 // A member adopts a newer reading even if that sets its cluster time back. Suppose the leader of term 6 lags behind the
 // leader of term 5: a member that kept the time of term 5 would reach the deadlines of term 6 too early. For the same
 // reason, a leader issues no reading before it has applied all entries of earlier terms.
+//
+// Only the downtime of a whole cluster is measured with wall clocks; see voter-clocks.ts.
 import type { Term } from "../../../raft/index.ts";
 
 /** The cluster time as read by the leader of `term`. Readings never decrease in the committed log. */
@@ -37,6 +39,8 @@ export class ClusterClock {
   private _state: ClockState;
   /** The last term in which this process was the source of the cluster time. */
   private ledTerm: Term | undefined;
+  /** Whether a leader has set this clock since the process started. Otherwise the time depends on the wall clock. */
+  isSynchronized = false;
 
   /** `saved` is the state from before a restart, with the downtime added. Without it, the cluster time starts at 0. */
   constructor(saved: ClockState | undefined, now: number) {
@@ -56,11 +60,13 @@ export class ClusterClock {
   }
 
   /**
-   * Makes this member the source of the cluster time. Call it when the leader has applied all entries of earlier terms.
+   * Makes this member the source of the cluster time, which continues from `timeMs`. Call it when the leader has
+   * applied all entries of earlier terms.
    */
-  lead(term: Term): void {
+  lead({ term, timeMs }: ClockReading, now: number): void {
     this.ledTerm = term;
-    this._state = { term, timeMs: WHOLE_TERM_MS, offsetMs: this._state.offsetMs };
+    this.isSynchronized = true;
+    this._state = { term, timeMs: WHOLE_TERM_MS, offsetMs: this._state.offsetMs + timeMs - this.timeAt(now) };
   }
 
   /** Whether this member is the source of the cluster time in `term`. */
@@ -69,10 +75,8 @@ export class ClusterClock {
   }
 
   /** Adopts a reading from a leader's message, if it is newer than all previous readings. */
-  reported({ term, timeMs }: ClockReading, now: number): void {
-    const known = this._state;
-    const isNewer = term > known.term || (term === known.term && timeMs > known.timeMs);
-    if (isNewer) this._state = { term, timeMs, offsetMs: timeMs - now };
+  reported(reading: ClockReading, now: number): void {
+    if (this.adoptIfNewer(reading, now)) this.isSynchronized = true;
   }
 
   /**
@@ -80,7 +84,14 @@ export class ClusterClock {
    * which may be too low after a restart if the wall clock was set back.
    */
   committed(reading: ClockReading, now: number): void {
-    this.reported(reading, now);
+    this.adoptIfNewer(reading, now);
     if (this.timeAt(now) < reading.timeMs) this._state = { ...this._state, offsetMs: reading.timeMs - now };
+  }
+
+  private adoptIfNewer({ term, timeMs }: ClockReading, now: number): boolean {
+    const known = this._state;
+    const isNewer = term > known.term || (term === known.term && timeMs > known.timeMs);
+    if (isNewer) this._state = { term, timeMs, offsetMs: timeMs - now };
+    return isNewer;
   }
 }

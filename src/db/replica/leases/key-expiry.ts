@@ -39,7 +39,10 @@ export class KeyExpiry {
 
   /** Starts expiring keys. Call it when this replica leads and has applied all entries of earlier terms. */
   takeOver(now: number): void {
-    this.context.clock.lead(this.context.node.term);
+    const { node, clock, clocks, watchable } = this.context;
+    // Readings never decrease in the log.
+    const timeMs = Math.max(clocks.clusterTimeAt(now), watchable.store.keyLeases.latestTimeMs);
+    clock.lead({ term: node.term, timeMs }, now);
     this.lastIndex = 0;
     this.nextReportAt = now;
     this.orphanSamples = [];

@@ -9,11 +9,10 @@
 
 import type { MemberAttributes } from "../../../base/index.ts";
 import type { HardState, Snapshot } from "../../../raft/index.ts";
-import { AuthState } from "../../auth/index.ts";
 import type { Store } from "../../mvcc/index.ts";
 import type { Wal, Work } from "../../wal/index.ts";
 import { ClusterState } from "../cluster/cluster-state.ts";
-import { versionFor } from "../cluster/cluster-version.ts";
+import type { Recovery } from "../cluster/history.ts";
 import { firstMembership } from "../options.ts";
 import { encodeSnapshotRef, FIRST_ENGINE } from "../snapshots/snapshot-ref.ts";
 
@@ -24,12 +23,14 @@ export const RESTORED = { index: 1, term: 1 } as const;
  * Commits a restored store, which must be in FIRST_ENGINE, and returns the disk work that writes the initial snapshot
  * to a new log. The caller must make the store durable before it performs that work.
  */
-export function beginRestoredLog(store: Store, wal: Wal, firstMembers: readonly MemberAttributes[]): Work | undefined {
+export function beginRestoredLog(
+  store: Store,
+  wal: Wal,
+  { firstMembers, recovery }: { readonly firstMembers: readonly MemberAttributes[]; readonly recovery: Recovery },
+): Work | undefined {
   const { index, term } = RESTORED;
   const membership = firstMembership(firstMembers);
-  // Record in the store the cluster version that the restored data requires.
-  const version = versionFor(new AuthState(store), store);
-  new ClusterState(store, membership, firstMembers).apply({ type: "cluster-version", version });
+  ClusterState.of(store).prepareRecovery(recovery);
   store.commit(index);
   const snapshot: Snapshot = {
     lastIncludedIndex: index,

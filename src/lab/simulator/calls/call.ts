@@ -33,7 +33,7 @@ export type Query = (
 
 /** The commands that only replicas propose. */
 export type InternalCommandType =
-  "lease-checkpoint" | "lease-expire" | "member-publish" | "bootstrap" | "cluster-version";
+  "lease-checkpoint" | "lease-expire" | "member-publish" | "bootstrap" | "cluster-version" | "begin-history";
 
 export type CallCommand = Exclude<Command | ClusterCommand | AuthCommand, { readonly type: InternalCommandType }>;
 

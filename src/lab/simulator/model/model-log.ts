@@ -111,6 +111,7 @@ export class ModelLog {
       case "member-publish":
       case "bootstrap":
       case "cluster-version":
+      case "begin-history":
         return this.#cluster.apply(command);
       case "auth":
         return this.#changeAccess(command);

@@ -152,6 +152,7 @@ function summaryOf(message: NetworkMessage): string {
     case "LeasesAnswered":
       return `${message.answers.length} leases`;
     case "ClockReported":
+    case "ClocksSampled":
       return `${message.timeMs} ms`;
     case "StoreChunk":
       return `piece ${message.sequence} of the store at ${message.appliedIndex}${message.isLast ? ", the last" : ""}`;

@@ -50,3 +50,23 @@ test("the history ID survives a new leader, membership changes, a snapshot trans
   resultOf(cluster.propose(cluster.awaitLeader(), put("k", "v")));
   assert.deepEqual(historyIds(cluster), expected);
 });
+
+test("every member knows who raised an alarm, also after a snapshot, and an operator takes precedence", () => {
+  const cluster = started({ limits: { snapshotCount: 20, keepEntries: 0 } });
+  const [leader, lagging] = [leaderOf(cluster), followerOf(cluster)];
+  lagging.crash();
+  for (let number = 0; number < 60; number++) cluster.propose(leader, put(`k${number}`, "v"));
+  const alarms = [1n, 2n, 3n].map((memberId) => ({ memberId, type: "nospace" }) as const);
+  const raisers = [["cluster"], ["cluster", undefined], [undefined, "cluster"]] as const;
+  for (const [at, alarm] of alarms.entries())
+    for (const by of raisers[at] ?? []) cluster.propose(leader, { type: "alarm", action: "activate", alarm, by });
+  cluster.run(5000);
+  lagging.start();
+  cluster.converge();
+  assert.ok(cluster.snapshotsInstalled > 0);
+  for (const { replica } of cluster.up)
+    assert.deepEqual(
+      alarms.map((alarm) => replica.originOf(alarm)),
+      ["member", "operator", "operator"],
+    );
+});

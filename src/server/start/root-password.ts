@@ -1,0 +1,37 @@
+// Reads --initial-root-password-file, with which a new or restored cluster enables authentication before it serves.
+import { existsSync } from "node:fs";
+import { messageOf } from "../../base/index.ts";
+import { BcryptThreads, PASSWORD_BYTES_MAX } from "../../db/api/index.ts";
+import { readTextFile, SETTINGS_BYTES_MAX } from "../../platform/input/index.ts";
+import { ServerConfigError } from "../config/config-error.ts";
+import type { ServerConfig } from "../config/server-config.ts";
+import { dataLayout } from "../identity/index.ts";
+
+/** Throws ServerConfigError if a member with an empty directory could not use the file, before it waits for its peers. */
+export function checkRootPassword(config: ServerConfig): void {
+  if (!existsSync(dataLayout(config).identity)) readRootPassword(config);
+}
+
+/** Returns the password, or undefined without the flag. Throws ServerConfigError, which never quotes the file. */
+function readRootPassword({ rootPasswordFile: file }: Pick<ServerConfig, "rootPasswordFile">): string | undefined {
+  if (file === undefined) return undefined;
+  try {
+    const text = readTextFile(file, { bytesMax: SETTINGS_BYTES_MAX, requiresEnd: true });
+    const [password, ...others] = text.split(/[\r\n]/).filter((line) => line !== "");
+    if (password === undefined) throw new Error("it is empty");
+    if (others.length > 0) throw new Error("it has several lines, but must contain only the password");
+    if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX)
+      throw new Error(`the password is longer than ${PASSWORD_BYTES_MAX} bytes`);
+    return password;
+  } catch (error) {
+    throw new ServerConfigError(`--initial-root-password-file ${file}: ${messageOf(error)}`);
+  }
+}
+
+/** Like `readRootPassword`, but resolves with the password's bcrypt hash. */
+export async function hashRootPassword(
+  config: Pick<ServerConfig, "rootPasswordFile" | "bcryptCost">,
+): Promise<string | undefined> {
+  const password = readRootPassword(config);
+  return password === undefined ? undefined : await new BcryptThreads().hash(password, config.bcryptCost);
+}
