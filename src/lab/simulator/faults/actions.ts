@@ -43,7 +43,6 @@ export function perform(world: World, action: Action, reject: Reject = () => und
       break;
     case "request":
     case "watch":
-    case "upgrade":
     case "damage":
       if (world.system.perform === undefined) reject("unsupported");
       else world.system.perform(action, reject);

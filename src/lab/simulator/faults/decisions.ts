@@ -86,8 +86,6 @@ export type Action = { readonly at: number } & (
   | { readonly type: "request"; readonly node: string; readonly request: MemberRequest }
   /** A watcher ("w1") moves to this member. */
   | { readonly type: "watch"; readonly watcher: string; readonly node: string }
-  /** The member restarts with the newest version. */
-  | { readonly type: "upgrade"; readonly node: string }
   /** Damages a WAL segment that the member keeps only for a follower. `seed` chooses the segment and the damage. */
   | { readonly type: "damage"; readonly node: string; readonly seed: number }
 );

@@ -26,3 +26,15 @@ test("scenarios with unusual keys and values pass", () => {
     assert.deepEqual([violation, answered], [undefined, 2]);
   }
 });
+
+test("the obsolete fields of earlier releases are accepted and dropped", () => {
+  const file = { format: "keelson-scenario", version: 1, seed: "1", system: "members", expect: "passes" };
+  const parseWith = (limits: object, database: object, decisions: readonly object[]) => {
+    const settings = { database: { ...database, limits, ownLimits: { a1: limits } } };
+    return parseScenarioFile(JSON.stringify({ ...file, settings, decisions }), "file");
+  };
+  const upgrade = { at: 10, type: "upgrade", node: "a1" };
+  const old = parseWith({ leaseRevokesPerSecond: 5, keepEntries: 3 }, { version: 2, knowsVersions: true }, [upgrade]);
+  assert.deepEqual(old, parseWith({ keepEntries: 3 }, {}, []));
+  assert.throws(() => parseWith({ keepEntry: 3 }, {}, []), /settings\.database\.limits: .*keepEntry/);
+});

@@ -69,7 +69,8 @@ export function parseScenarioFile(text: string, file: string): ScenarioFile {
   const settings = settingsOf(parsed.data, file);
   for (const [at, decision] of decisions.entries())
     requireNames(decision, { settings, place: `${file}: decisions[${at}]` });
-  return { expect, scenario: { seed, liveness, settings, decisions: decisions.map(withoutUndefined) } };
+  const current = decisions.filter((decision) => decision.type !== "upgrade");
+  return { expect, scenario: { seed, liveness, settings, decisions: current.map(withoutUndefined) } };
 }
 
 /** Whether a run had the expected outcome. */

@@ -32,7 +32,7 @@ const CLASSES: readonly DecisionFilter[] = [
   (decision) => decision.type === "request" && decision.request.kind.startsWith("member-"),
   (decision) => decision.type === "request" && /lease|held/.test(decision.request.kind),
   (decision) => decision.type === "request" && decision.request.kind === "compact",
-  ({ type }) => type === "watch" || type === "upgrade",
+  ({ type }) => type === "watch",
   (decision) => decision.type === "operation" && decision.request.kind === "get",
   (decision) => decision.type === "operation" && decision.request.kind !== "get",
   ({ type }) => type === "outsiders",
