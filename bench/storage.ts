@@ -5,7 +5,6 @@
 //   node bench/storage.ts [--release DIR] [--keys 200000] [--rounds 5] [--seconds 5] [--only WORD] [--json FILE]
 //
 // By default, the benchmark builds the previous release. DIR is a checkout of another release, after `npm run setup`.
-// If the release uses lmdb, the last line reports the conversion of its store.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -16,7 +15,6 @@ import { parseArgs } from "node:util";
 import { Client } from "../src/client/index.ts";
 import { Cluster } from "../test/support/cluster/cluster.ts";
 import type { MemberProcess } from "../test/support/cluster/member-process.ts";
-import { hasOnlySqlite } from "../test/support/cluster/store-engine.ts";
 import { ROOT } from "../test/support/repository.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 import { ageStore, restartCold } from "./aged-store.ts";
@@ -24,11 +22,11 @@ import { bundlePackage } from "./bundles.ts";
 import { positiveNumber, wholeNumber } from "./command-line.ts";
 import { fill, IN_FLIGHT } from "./peer/fill.ts";
 import { type LoopRow, loopRow, measureRow, unary } from "./peer/loop-rows.ts";
-import { compare, markdownOf, short } from "./peer/report.ts";
+import { compare, markdownOf } from "./peer/report.ts";
 import { encodeGet, encodeRange, keyOf, METHODS } from "./peer/requests.ts";
 import { measureInTurns, type Reading, type Row } from "./peer/row.ts";
 import { connectTo, type Loop } from "./peer/throughput.ts";
-import { anonymousBytes, residentBytes, writtenBytes } from "./peer/usage.ts";
+import { residentBytes, writtenBytes } from "./peer/usage.ts";
 import { buildPreviousRelease, PREVIOUS_RELEASE } from "./previous-release.ts";
 
 const MIB = 1024 * 1024;
@@ -91,8 +89,6 @@ const figures = await measureInTurns(chosen, { keelson: ROOT, peer: release }, {
 const compared = figures.map(compare);
 console.log(markdownOf(compared, peer));
 if (flags.json !== undefined) writeFileSync(flags.json, JSON.stringify({ peer, figures: compared }));
-const released = filledClusters.get(release)?.member(0);
-if (released !== undefined && !hasOnlySqlite(released.dataDir)) console.log(await measureConversion(released));
 
 /** Returns the side's cluster with `keys` keys, which is created at the first call. */
 async function filled(checkout: string): Promise<Cluster> {
@@ -183,22 +179,6 @@ async function measureAgedStore(checkout: string): Promise<Reading[]> {
     ["restart with a cold page cache", restart.seconds, "s"],
     ["main thread during that restart", restart.waits, "waits"],
   ];
-}
-
-/** Restarts the release's member with this checkout. The memory leaves out mapped files. */
-async function measureConversion(member: MemberProcess): Promise<string> {
-  await member.stop();
-  member.checkout = ROOT;
-  member.start();
-  await member.ready();
-  const memoryMib = () => anonymousBytes(pidOf(member)) / MIB;
-  const samples = [memoryMib()];
-  const sampling = setInterval(() => samples.push(memoryMib()), 50);
-  const result = /^.*converted the store.*$/m;
-  await member.logs(result).finally(() => clearInterval(sampling));
-  const { ms, bytesBefore, bytes } = JSON.parse(result.exec(member.log)?.[0] ?? "");
-  const memory = `memory ${short(samples[0] ?? 0)} MiB at the start and ${short(Math.max(...samples))} MiB at the peak`;
-  return `\nconversion: ${short(ms / 1000)} s; ${memory}; file ${short(bytesBefore / MIB)} to ${short(bytes / MIB)} MiB`;
 }
 
 function pidOf({ name, pid }: MemberProcess): number {

@@ -19,11 +19,8 @@ const PACKAGE_FILES = [
   "dist/LICENSES.txt",
   "dist/keelson.cdx.json",
 ];
-/**
- * Packages with native addons. lmdb's JavaScript is bundled, but its package is still needed to locate the binary, and
- * contains the binary's licenses.
- */
-const NATIVE_PACKAGES = ["lmdb", "@node-rs/bcrypt", "node-unix-socket"];
+/** Packages with native addons. */
+const NATIVE_PACKAGES = ["@node-rs/bcrypt", "node-unix-socket"];
 /** Matches a dependency's runtime files and license. C sources, types and other platforms' binaries are omitted. */
 const DEPENDENCY_FILE = /\.(js|cjs|mjs|json)$|^(licen[cs]e|notice|copying|copyright)/i;
 /** The Debian packages of the shared libraries. */

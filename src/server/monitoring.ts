@@ -132,7 +132,6 @@ function sampleOf(member: ReplicatedMember, peers: PeerStates): MemberSample {
     storeRevision: store.revision,
     compactRevision: store.compactRevision,
     liveKeys: store.liveKeys,
-    storeFormat: member.storeFormat,
     storeBytes: store.sizeBytes,
     spaceUsed: member.replica.space.used,
     leases: store.leaseCount,

@@ -52,7 +52,6 @@ describe("container image", { skip: skipWithoutImage() }, () => {
       ["opt/keelson/LICENSE", /Apache License/],
       ["opt/keelson/dist/LICENSES.txt", /^commander .*^preact .*Open Font License/ms],
       ["opt/keelson/dist/keelson.cdx.json", /"pkg:npm\/jose@/],
-      ["opt/keelson/node_modules/lmdb/dependencies/lmdb/libraries/liblmdb/LICENSE", /OpenLDAP Public License/],
       ["opt/keelson/node_modules/@node-rs/bcrypt/LICENSE", /MIT/],
       ["usr/share/doc/node/LICENSE", /Node\.js contributors/],
       ["usr/share/doc/libc6/copyright", /LGPL-2\.1/],

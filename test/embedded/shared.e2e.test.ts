@@ -203,8 +203,7 @@ test("a member checks passwords after the release that started it was deleted", 
   const old = await release("1.0.0");
   const modules = path.join(old.project, "node_modules", "keelson", "node_modules");
   rmSync(modules);
-  for (const name of ["@node-rs", "@lmdb"])
-    cpSync(path.join(ROOT, "node_modules", name), path.join(modules, name), { recursive: true });
+  cpSync(path.join(ROOT, "node_modules", "@node-rs"), path.join(modules, "@node-rs"), { recursive: true });
   await using db = await old.open(options);
   rmSync(old.project, { recursive: true });
   await db.auth.addUser("root", "password");

@@ -1,8 +1,7 @@
 // Runs the packed package with the arm64 build of Node under qemu-user, and compares it with this clone on x64.
 //
-// A script named `node` starts the emulator, so no binary format is registered. Two things cannot be tested: stores in
-// lmdb's format, because the emulator rejects their mapping of 1 TiB, and the notification of systemd, whose arm64
-// binary may be unavailable.
+// A script named `node` starts the emulator, so no binary format is registered. The notification of systemd cannot be
+// tested, because its arm64 binary may be unavailable.
 import assert from "node:assert/strict";
 import { readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";

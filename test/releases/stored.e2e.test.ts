@@ -15,7 +15,7 @@ import { readOrigin } from "../../src/server/index.ts";
 import { fetchText } from "../support/cluster/auto-cluster.ts";
 import type { MemberProcess } from "../support/cluster/member-process.ts";
 import { freePorts } from "../support/cluster/ports.ts";
-import { converted, hasOnlySqlite } from "../support/cluster/store-engine.ts";
+import { hasOnlySqlite } from "../support/cluster/store-engine.ts";
 import { eventually } from "../support/eventually.ts";
 import { ROOT } from "../support/repository.ts";
 import { runKeelson } from "../support/run-program.ts";
@@ -108,7 +108,7 @@ for (const release of RELEASES) {
     /** Asserts that the converted store has all data and passwords, and that a new write survives a crash. */
     const assertIntact = async (member: MemberProcess, assertStore = assertAnswers): Promise<void> => {
       await member.ready();
-      await converted(member);
+      assert.ok(hasOnlySqlite(member.dataDir));
       const root = tokens && (await signIn(member, "root"));
       await assertStore(member, store, root);
       if (tokens !== undefined) await assertReader(member, await signIn(member, "reader"));

@@ -11,7 +11,6 @@ const PROBE = `
   import { createSocket } from "node:dgram";
   import { once } from "node:events";
   import { existsSync, realpathSync } from "node:fs";
-  import { createRequire } from "node:module";
   import { createServer } from "node:net";
   import { tmpdir, uptime } from "node:os";
 
@@ -20,13 +19,11 @@ const PROBE = `
     return new Promise((resolve) => socket.send(Buffer.alloc(bytes), 9, "127.0.0.1", (error) => resolve(error?.code ?? "sent")));
   };
   const listen = (host) => once(createServer().listen(0, host).unref(), "listening").then(() => "listens", ({ code }) => code);
-  const store = createRequire(import.meta.url)("lmdb").open({ path: tmpdir() + "/store" });
   setInterval(() => {}, 1000);
   console.log(JSON.stringify({
     platform: process.platform,
     hasProc: existsSync("/proc/self"),
     hasWholeSeconds: Number.isInteger(uptime()),
-    pageBytes: store.getStats().pageSize,
     temporaryPathBytes: [tmpdir().length, realpathSync(tmpdir()).length],
     loopback: [await listen("127.0.0.1"), await listen("127.0.0.2")],
     datagrams: [await send(9216), await send(9217), await send(9217, { sendBufferSize: 65536 })],
@@ -40,7 +37,6 @@ test("a process under .ci/as-macos sees the platform and limits of macOS", { ski
     platform: "darwin",
     hasProc: false,
     hasWholeSeconds: true,
-    pageBytes: 16_384,
     temporaryPathBytes: [52, 60],
     loopback: ["listens", "EADDRNOTAVAIL"],
     datagrams: ["sent", "EMSGSIZE", "sent"],

@@ -4,7 +4,7 @@ import { messageOf } from "../../base/index.ts";
 import { CorruptionError, IncompatibleError, StorageError } from "../wal/index.ts";
 
 /** Node has no name for this error, and reports it as "Unknown system error -122". */
-export const QUOTA_EXCEEDED = { errno: constants.errno.EDQUOT, text: "EDQUOT: disk quota exceeded" } as const;
+const QUOTA_EXCEEDED = { errno: constants.errno.EDQUOT, text: "EDQUOT: disk quota exceeded" } as const;
 const UNNAMED_QUOTA_ERROR = new RegExp(`(Unknown system error -${QUOTA_EXCEEDED.errno}\\b(: )?)+`);
 
 /**

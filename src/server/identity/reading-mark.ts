@@ -1,6 +1,6 @@
 // A marker file that exists while the data files are being read at startup. Some corruption crashes the process before
-// it can be reported, such as a bad LMDB page or a read error in a memory-mapped file. Each attempt appends one byte,
-// so the file's size is the number of consecutive unfinished attempts.
+// it can be reported, such as a read error in a memory-mapped file. Each attempt appends one byte, so the file's size
+// is the number of consecutive unfinished attempts.
 import { appendFileSync, existsSync, rmSync, statSync } from "node:fs";
 import path from "node:path";
 import { messageOf } from "../../base/index.ts";

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, globSync, readdirSync, rmSync, statSync, truncateSync } from "node:fs";
 import path from "node:path";
 import { isSystemError, messageOf, runAllSteps } from "../../base/index.ts";
-import { freeBytes, NodeDisk } from "../../db/adapters/index.ts";
+import { freeBytes, lmdbEngines, NodeDisk } from "../../db/adapters/index.ts";
 import { compactsUnderPressure, type EventLog } from "../../db/member/index.ts";
 import { COMMIT_BYTES, FULL_SEGMENT_BYTES, RESERVE_BYTES, SEGMENT_COPY_FLOOR_BYTES } from "../../db/mvcc/index.ts";
 import {
@@ -67,6 +67,8 @@ export async function reclaimDiskSpace(
     resources.adopt(await lockData(layout), (lock) => lock.release());
     const identity = readIdentity(layout.identity);
     if (identity === undefined || !identity.logCreated || identity.forked) return NO_KNOWN_SHORTAGE;
+    // The files of an earlier release stay as they are until their conversion, so that the release can still use them.
+    if (lmdbEngines(layout.store).length > 0) return NO_KNOWN_SHORTAGE;
     const trimmed = await trim(layout, identity, { resources, config });
     if (trimmed === "keeps-history") return { ...NO_KNOWN_SHORTAGE, keepsHistory: true };
     const { neededBytes, storeBytes } = trimmed;
@@ -138,7 +140,7 @@ async function trim(
   const { bytesOnDisk, bytesInUse, checkpointBytes } = engines.open(opened.engine).sizes();
   const growthBytes = Math.max(0, STORED_FACTOR * bytes - (bytesOnDisk - bytesInUse));
   // SQLite writes each commit to its WAL first, which cannot use the free pages of the database.
-  const walBytes = engines.format === "sqlite" ? STORED_FACTOR * Math.min(bytes, COMMIT_BYTES) : 0;
+  const walBytes = STORED_FACTOR * Math.min(bytes, COMMIT_BYTES);
   return { neededBytes: checkpointBytes + growthBytes + walBytes, storeBytes: bytesOnDisk };
 }
 

@@ -4,6 +4,7 @@ import type { MemberStorage } from "../../db/member/index.ts";
 import type { Backup } from "../../db/mvcc/index.ts";
 import type { DiskReader, Identity, StorageError, WalOptions, Work } from "../../db/wal/index.ts";
 import type { DataLayout } from "../identity/index.ts";
+import type { ConversionInput } from "./convert-store.ts";
 
 /** The directory of a log. Failures are StorageErrors. */
 interface LogFiles
@@ -22,6 +23,8 @@ export interface StorageAdapters {
   /** Overrides the size of the log's files. */
   readonly segmentBytes?: number | undefined;
   openLog(directory: string): LogFiles;
+  /** Converts the store of an earlier release, which `openEngines` cannot write. */
+  convertStore?(layout: DataLayout, input: ConversionInput): Promise<void>;
   openEngines(
     directory: string,
     options: {

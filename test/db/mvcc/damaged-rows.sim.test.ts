@@ -1,4 +1,4 @@
-// Tests the detection of corrupt rows. lmdb has no checksums, so the store keeps a checksum of all rows and verifies it
+// Tests the detection of corrupt rows. SQLite has no checksums, so the store keeps a checksum of all rows and verifies it
 // at startup.
 import assert from "node:assert/strict";
 import test from "node:test";

@@ -7,7 +7,6 @@ import { post } from "../../releases/stored.ts";
 import { clientOf, read, write } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
-import { converted } from "../../support/cluster/store-engine.ts";
 import { eventually } from "../../support/eventually.ts";
 
 const FIRST_RELEASE = "d036a0c";
@@ -54,7 +53,6 @@ test("a cluster of the first release upgrades with all members stopped, and with
   for (const member of cluster.members) member.checkout = undefined;
   await cluster.startMembers();
   await write(cluster.member(2), "upgraded");
-  for (const member of cluster.members) await converted(member);
   await assertSameData(cluster.members, ["on all", "on two", "upgraded"]);
 });
 

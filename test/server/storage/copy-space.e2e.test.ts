@@ -6,23 +6,22 @@ import { onVolume } from "./on-volume.ts";
 
 const skip = withoutNamespaces;
 
-for (const format of ["SQLITE", "LMDB"]) {
-  test(`${format}: creating a store on a full disk throws instead of crashing the process`, { skip }, () => {
-    onVolume(
-      4,
-      `
+test("creating a store on a full disk throws instead of crashing the process", { skip }, () => {
+  onVolume(
+    4,
+    `
     for (const kib of [8, 4, 0]) {
       leave(kib * 1024);
-      assert.throws(() => new DiskEngine(dir + "/store", { onFailure: assert.fail, newFormat: ${format} }), /ENOSPC/);
+      assert.throws(() => new DiskEngine(dir + "/store", { onFailure: assert.fail }), /ENOSPC/);
     }`,
-    );
-  });
+  );
+});
 
-  test(`${format}: a defragmentation frees its copy if the disk fills up meanwhile`, { skip }, () => {
-    onVolume(
-      40,
-      `
-    const engine = new DiskEngine(dir + "/store", { onFailure: assert.fail, newFormat: ${format} });
+test("a defragmentation frees its copy if the disk fills up meanwhile", { skip }, () => {
+  onVolume(
+    40,
+    `
+    const engine = new DiskEngine(dir + "/store", { onFailure: assert.fail });
     for (let at = 1; at <= 12; at++) engine.commit([{ table: "key", key: Uint8Array.of(at), value: new Uint8Array(MIB) }]);
     await engine.flushed();
     const before = { bytes: freeBytes(dir), files: files() };
@@ -37,9 +36,8 @@ for (const format of ["SQLITE", "LMDB"]) {
     await engine.defragment();
     assert.equal([...engine.range("key", {})].length, 12);
     await engine.close();`,
-    );
-  });
-}
+  );
+});
 
 test("defragmentation, backups and a restore report the space that they need, and leave no copy", { skip }, () => {
   onVolume(

@@ -5,15 +5,11 @@ import { appendFileSync, cpSync, readFileSync, rmSync, statSync, truncateSync, w
 import path from "node:path";
 import { test } from "node:test";
 import { walBytes } from "../../../src/db/adapters/sqlite/wal-file.ts";
-import { checkOut, skipWithout } from "../../releases/releases.ts";
 import { eventually } from "../../support/eventually.ts";
 import { MIB, PrivateVolume, withoutVolumes } from "../../support/private-volume.ts";
 import { runKeelson } from "../../support/run-program.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { CheckedMember } from "./checked-member.ts";
-
-/** Release 0.6.0, which expects the file of an empty WAL to be empty. */
-const TRUNCATING_RELEASE = "6a7e1b27";
 
 /** Writes a key, and waits until the store's file with this suffix contains it. */
 async function commit(member: CheckedMember, suffix: "" | "-wal" = ""): Promise<string> {
@@ -97,11 +93,5 @@ test("after kill -9, the old frames in SQLite's WAL are ignored", async (t) => {
   await t.test("if the database is truncated, which is reported", async () => {
     truncateSync(databaseFile, statSync(databaseFile).size - 100);
     assert.match((await runKeelson(["serve", ...process.flags])).stderr, /the file was truncated/);
-  });
-  await t.test("by release 0.6.0", { skip: skipWithout(TRUNCATING_RELEASE) }, async () => {
-    damageWal();
-    process.checkout = checkOut(TRUNCATING_RELEASE);
-    await member.restart();
-    await member.assertNothingLost();
   });
 });

@@ -9,8 +9,6 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { Client } from "./src/client/index.ts";
 import { freeBytes, DiskEngine } from "./src/db/adapters/index.ts";
-import { LMDB } from "./src/db/adapters/lmdb/lmdb-format.ts";
-import { SQLITE } from "./src/db/adapters/sqlite/sqlite-format.ts";
 import { Cluster } from "./test/support/cluster/cluster.ts";
 import { runKeelson } from "./test/support/run-program.ts";
 const [dir, elsewhere] = process.argv.slice(1);

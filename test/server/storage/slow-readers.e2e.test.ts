@@ -4,86 +4,82 @@ import { test } from "node:test";
 import { withoutNamespaces as skip } from "../../support/namespaces.ts";
 import { onVolume } from "./on-volume.ts";
 
-for (const format of ["SQLITE", "LMDB"]) {
-  const setUp = `
-    const engine = new DiskEngine(dir + "/store", { onFailure: assert.fail, newFormat: ${format} });
-    const key = Uint8Array.of(1);
-    const overwrite = async (count, bytes = MIB) => {
-      for (let round = 0; round < count; round++) {
-        engine.commit([{ table: "key", key, value: Buffer.alloc(bytes, engine.commits) }]);
-        await engine.flushed();
-      }
+const setUp = `
+  const engine = new DiskEngine(dir + "/store", { onFailure: assert.fail });
+  const key = Uint8Array.of(1);
+  const overwrite = async (count, bytes = MIB) => {
+    for (let round = 0; round < count; round++) {
+      engine.commit([{ table: "key", key, value: Buffer.alloc(bytes, engine.commits) }]);
+      await engine.flushed();
+    }
+  };
+  // The store gets too large for a copy, and its volume has 100 MiB left.
+  const enlarge = async () => {
+    for (let index = 0; index < 60; index++) {
+      engine.commit([{ table: "lease", key: Uint8Array.of(index), value: Buffer.alloc(MIB) }]);
+      await engine.flushed();
+    }
+  };
+  const openView = () => engine.view({ isAbortable: true });
+  const assertAborted = (view) => assert.throws(() => view.get("key", key), /slow transfers kept/);
+  await overwrite(1);`;
+
+test("overlapping views are aborted before they fill the disk, and their space is reused", { skip }, () => {
+  onVolume(
+    160,
+    `${setUp}
+    await enlarge();
+    const first = openView();
+    await overwrite(40);
+    assert.equal(first.get("key", key)[0], 0);
+    for (let round = 0; round < 30; round++) {
+      openView();
+      await overwrite(10);
+      assert.ok(freeBytes(dir) > 40 * MIB);
+    }
+    assertAborted(first);`,
+  );
+});
+
+test("the small commits of a compaction abort a view later than writes do", { skip }, () => {
+  onVolume(
+    160,
+    `${setUp}
+    await enlarge();
+    const remove = async () => {
+      engine.commit([{ table: "key", key, value: undefined }]);
+      await engine.flushed();
     };
-    // The store gets too large for a copy, and its volume has 100 MiB left.
-    const enlarge = async () => {
-      for (let index = 0; index < 60; index++) {
-        engine.commit([{ table: "lease", key: Uint8Array.of(index), value: Buffer.alloc(MIB) }]);
-        await engine.flushed();
-      }
-    };
-    const openView = () => engine.view({ isAbortable: true });
-    const assertAborted = (view) => assert.throws(() => view.get("key", key), /slow transfers kept/);
-    await overwrite(1);`;
+    const view = openView();
+    await overwrite(35);
+    leave(30 * MIB);
+    await remove();
+    assert.equal(view.get("key", key)[0], 0);
+    leave(15 * MIB);
+    await remove();
+    assertAborted(view);`,
+  );
+});
 
-  test(`${format}: overlapping views are aborted before they fill the disk, and their space is reused`, {
-    skip,
-  }, () => {
-    onVolume(
-      160,
-      `${setUp}
-      await enlarge();
-      const first = openView();
-      await overwrite(40);
-      assert.equal(first.get("key", key)[0], 0);
-      for (let round = 0; round < 30; round++) {
-        openView();
-        await overwrite(10);
-        assert.ok(freeBytes(dir) > 40 * MIB);
-      }
-      assertAborted(first);`,
-    );
-  });
-
-  test(`${format}: the small commits of a compaction abort a view later than writes do`, { skip }, () => {
-    onVolume(
-      160,
-      `${setUp}
-      await enlarge();
-      const remove = async () => {
-        engine.commit([{ table: "key", key, value: undefined }]);
-        await engine.flushed();
-      };
-      const view = openView();
-      await overwrite(35);
-      leave(30 * MIB);
-      await remove();
-      assert.equal(view.get("key", key)[0], 0);
-      leave(15 * MIB);
-      await remove();
-      assertAborted(view);`,
-    );
-  });
-
-  test(`${format}: on a nearly full disk, only views that retain much space are aborted`, { skip }, () => {
-    onVolume(
-      100,
-      `${setUp}
-      await overwrite(1, 10 * MIB);
-      const ofDeletedFile = openView();
-      const internal = engine.view();
-      await overwrite(1, 100);
-      await engine.defragment();
-      await overwrite(2, 100);
-      assert.equal(ofDeletedFile.get("key", key).length, 10 * MIB);
-      leave(10 * MIB);
-      const recent = openView();
-      await overwrite(10, 200);
-      assertAborted(ofDeletedFile);
-      assert.equal(recent.get("key", key).length, 100);
-      assert.equal(internal.get("key", key).length, 10 * MIB);`,
-    );
-  });
-}
+test("on a nearly full disk, only views that retain much space are aborted", { skip }, () => {
+  onVolume(
+    100,
+    `${setUp}
+    await overwrite(1, 10 * MIB);
+    const ofDeletedFile = openView();
+    const internal = engine.view();
+    await overwrite(1, 100);
+    await engine.defragment();
+    await overwrite(2, 100);
+    assert.equal(ofDeletedFile.get("key", key).length, 10 * MIB);
+    leave(10 * MIB);
+    const recent = openView();
+    await overwrite(10, 200);
+    assertAborted(ofDeletedFile);
+    assert.equal(recent.get("key", key).length, 100);
+    assert.equal(internal.get("key", key).length, 10 * MIB);`,
+  );
+});
 
 const SINGLE_MEMBER = `
   await using cluster = await Cluster.start({ product: "keelson" });

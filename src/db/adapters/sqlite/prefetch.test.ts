@@ -16,7 +16,7 @@ const MIB = 1024 * 1024;
 
 /** Creates a file of 6 to 7 MiB with 800 rows of one page each, and then deletes some of the rows. */
 async function createFile(isDeleted = (_row: number) => false, directory = temporaryDirectory()) {
-  const file = SQLITE.open(path.join(directory, "1.sqlite"), { onFailure: assert.fail });
+  const file = SQLITE.open(path.join(directory, "1.sqlite"), assert.fail);
   const rows = Array.from({ length: 800 }, (_, at) => ({
     table: "key" as const,
     key: revisionKey({ main: at + 2, sub: 0 }),
@@ -69,7 +69,7 @@ test("prefetching skips a cached file, and stops at its memory limit or at a rea
 
 test("prefetching skips a file whose rows are in order, but not one whose free pages were reused", async () => {
   assert.deepEqual(blocksRead(prefetching(await createFile())), []);
-  const file = SQLITE.open(await createFile((row) => row % 2 === 0), { onFailure: assert.fail });
+  const file = SQLITE.open(await createFile((row) => row % 2 === 0), assert.fail);
   const keys = Array.from({ length: 410 }, (_, sub) => revisionKey({ main: 1000, sub }));
   await file.write([keys.map((key) => ({ table: "key", key, value: new Uint8Array(8000) }))]).flushed;
   assert.equal(file.sizes().bytesInUse, file.sizes().bytesOnDisk);

@@ -10,7 +10,8 @@ import { SQLITE } from "./sqlite-format.ts";
 import { walBytes } from "./wal-file.ts";
 
 const newPath = () => path.join(temporaryDirectory(), "1.sqlite");
-const open = (file: string, isReadOnly = false) => SQLITE.open(file, { onFailure: assert.fail, isReadOnly });
+const open = (file: string, isReadOnly = false) =>
+  isReadOnly ? SQLITE.openReadOnly(file) : SQLITE.open(file, assert.fail);
 const countOf = (reader: EngineReader) => [...reader.range("key", {})].length;
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 

@@ -17,8 +17,9 @@
 import type { DatabaseSync } from "node:sqlite";
 import { freeSpace } from "../../../platform/files/index.ts";
 import type { Bounds, EngineView, Row, Table, Write } from "../../mvcc/index.ts";
+import type { StorageError } from "../../wal/index.ts";
 import { mapBytes } from "../store/address-space.ts";
-import type { EngineSizes, FileOptions, StoreFile, WriteProgress } from "../store/store-file.ts";
+import type { EngineSizes, StoreFile, WriteProgress } from "../store/store-file.ts";
 import { connectReader, connectWritable, VIEW_CACHE_KIB } from "./connections.ts";
 import { openError, readError, writeError } from "./sqlite-errors.ts";
 import { SqliteReader } from "./sqlite-reader.ts";
@@ -38,7 +39,7 @@ interface OpenView {
 
 export class SqliteFile implements StoreFile {
   readonly path: string;
-  private readonly onFailure: FileOptions["onFailure"];
+  private readonly onFailure: (error: StorageError) => void;
   /** It is always in a read transaction, because starting one for every read is slow. See `renewReaders`. */
   private readonly reader: SqliteReader;
   private readonly writer: SqliteWriter;
@@ -58,7 +59,7 @@ export class SqliteFile implements StoreFile {
   private isDeleted = false;
 
   /** Opens the file, or creates it. Throws CorruptionError or StorageError. */
-  constructor(path: string, onFailure: FileOptions["onFailure"]) {
+  constructor(path: string, onFailure: (error: StorageError) => void) {
     this.path = path;
     this.onFailure = onFailure;
     let database: DatabaseSync | undefined;

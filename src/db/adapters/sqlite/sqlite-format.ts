@@ -1,9 +1,8 @@
 // The SQLite format of a store: opening a file, building a copy, and recovering a file on a full disk.
 import { dirname } from "node:path";
-import { StorageError } from "../../wal/index.ts";
 import { freeBytes, sizeOf } from "../directories.ts";
 import { isOutOfSpace } from "../out-of-space.ts";
-import type { FileBuilder, FileFormat, StoreFile } from "../store/store-file.ts";
+import { type FileBuilder, readOnlyFile, type StoreFile, type WritableFormat } from "../store/store-file.ts";
 import { BEGIN_BUILD, connectReadOnly, connectWritable, createEmptyFile, USE_WAL } from "./connections.ts";
 import { openError, readError } from "./sqlite-errors.ts";
 import { SqliteFile } from "./sqlite-file.ts";
@@ -11,31 +10,19 @@ import { SqliteReader } from "./sqlite-reader.ts";
 import { SqliteWriter } from "./sqlite-writer.ts";
 import { rewriteWal, WAL_SUFFIX, walFileBytes } from "./wal-file.ts";
 
-export const SQLITE: FileFormat = {
-  name: "sqlite",
+export const SQLITE: WritableFormat = {
   extension: "sqlite",
   companionSuffix: WAL_SUFFIX,
-  open: (path, { onFailure, isReadOnly }) => (isReadOnly ? openReadOnly(path) : new SqliteFile(path, onFailure)),
+  open: (path, onFailure) => new SqliteFile(path, onFailure),
+  openReadOnly,
   build,
   recover,
 };
 
-/** The file never changes, so all views share one connection. */
 function openReadOnly(path: string): StoreFile {
   const reader = readOnlyReader(path);
   const fileBytes = sizeOf(path);
-  const reads = { get: reader.get.bind(reader), range: reader.range.bind(reader) };
-  return {
-    path,
-    ...reads,
-    view: () => ({ ...reads, close: () => undefined }),
-    viewGrowthBytes: () => 0,
-    sizes: () => reader.sizes(fileBytes),
-    write() {
-      throw new StorageError(`cannot write ${path}: the file was opened read-only`);
-    },
-    close: async () => reader.close(),
-  };
+  return readOnlyFile(path, reader, () => reader.sizes(fileBytes));
 }
 
 function readOnlyReader(path: string): SqliteReader {

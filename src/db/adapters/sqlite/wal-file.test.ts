@@ -9,7 +9,8 @@ import { KEPT_WAL_BYTES, walFileBytes } from "./wal-file.ts";
 
 const KEY = Buffer.from("key");
 const newPath = () => path.join(temporaryDirectory(), "1.sqlite");
-const open = (file: string, isReadOnly = false) => SQLITE.open(file, { onFailure: assert.fail, isReadOnly });
+const open = (file: string, isReadOnly = false) =>
+  isReadOnly ? SQLITE.openReadOnly(file) : SQLITE.open(file, assert.fail);
 const put = (file: StoreFile, value: string) =>
   file.write([[{ table: "key", key: KEY, value: Buffer.from(value) }]]).flushed;
 

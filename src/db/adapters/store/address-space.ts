@@ -6,10 +6,7 @@ const GIB = 1024 ** 3;
 /** A multiple of every page size. */
 const MAP_STEP_BYTES = 1024 * 1024;
 
-/**
- * The address space reserved for a store's file, which grows only as it is filled. Up to this size the map never moves
- * during a read; beyond it, lmdb remaps.
- */
+/** The largest memory map of a store's file, which grows only as it is filled. */
 export const STORE_BYTES_MAX = 64 * GIB;
 
 /** Node reserves about this much address space for code and threads, and uses little of it. */
@@ -22,7 +19,7 @@ export const ADDRESS_PARTS = 4;
 
 /** `ulimit -v` or `ulimit -d`; infinite if there is none. */
 export function softLimitBytes(resource: "address space" | "data size"): number {
-  const limit = new RegExp(`^Max ${resource}\\s+(\\d+)`, "m").exec(readProcSelf("limits"))?.[1];
+  const limit = new RegExp(`^Max ${resource}\\s+(\\d+)`, "m").exec(readLimits())?.[1];
   return limit === undefined ? Number.POSITIVE_INFINITY : Number(limit);
 }
 
@@ -32,21 +29,10 @@ export function mapBytes(limitBytes = softLimitBytes("address space")): number {
   return Math.min(STORE_BYTES_MAX, Math.max(MAP_STEP_BYTES, partBytes));
 }
 
-/** Throws if `bytes` can't be mapped now. lmdb-js would crash the process instead of reporting that. */
-export function requireAddressSpace(bytes: number): void {
-  const limitBytes = softLimitBytes("address space");
-  const usedBytes = 1024 * Number(/^VmSize:\s+(\d+)/m.exec(readProcSelf("status"))?.[1] ?? 0);
-  if (usedBytes + bytes <= limitBytes) return;
-  const neededKib = Math.ceil((RESERVED_ADDRESS_BYTES + ADDRESS_PARTS * bytes) / 1024);
-  throw new Error(
-    `the address space is too small to map the file; raise ulimit -v (LimitAS) to at least ${neededKib} KiB`,
-  );
-}
-
-/** Reads a file in /proc/self. Returns an empty string on systems other than Linux. */
-function readProcSelf(file: "limits" | "status"): string {
+/** Returns an empty string on systems other than Linux. */
+function readLimits(): string {
   try {
-    return readFileSync(`/proc/self/${file}`, "utf8");
+    return readFileSync("/proc/self/limits", "utf8");
   } catch {
     return "";
   }

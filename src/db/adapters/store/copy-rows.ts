@@ -12,7 +12,8 @@ import {
   type Write,
 } from "../../mvcc/index.ts";
 import { CorruptionError } from "../../wal/index.ts";
-import type { FileBuilder, FileFormat } from "./store-file.ts";
+import { SQLITE } from "../sqlite/sqlite-format.ts";
+import type { FileBuilder } from "./store-file.ts";
 
 /** The limits of one batch of rows. They bound both memory and the time spent reading in one event loop iteration. */
 const BATCH = { bytesMax: 2 * 1024 * 1024, rowsMax: 10_000 };
@@ -53,20 +54,15 @@ export async function copyRows(source: EngineReader, builder: FileBuilder, befor
 
 /**
  * Reads a finished copy, and rejects unless it has exactly the rows of `source`. A corrupt copy never causes a
- * CorruptionError, because the store in use is intact. `beforeBatch` can abort the comparison by throwing.
+ * CorruptionError, because the store in use is intact.
  */
-export async function verifyCopy(
-  source: EngineReader,
-  { path, format }: { readonly path: string; readonly format: FileFormat },
-  beforeBatch: () => void,
-): Promise<void> {
-  const copy = withCopyErrors(() => format.open(path, { isReadOnly: true, onFailure: () => undefined }));
+export async function verifyCopy(source: EngineReader, path: string): Promise<void> {
+  const copy = withCopyErrors(() => SQLITE.openReadOnly(path));
   try {
     for (const table of TABLES) {
       const rows = copy.range(table, {})[Symbol.iterator]();
       const nextRow = (): Row | undefined => withCopyErrors(() => rows.next().value);
       for (const batch of batchesOf(source, table)) {
-        beforeBatch();
         const isEqual = batch.every((expected) => isSameRow(expected, nextRow()));
         if (!isEqual) throw faultyCopyError(`its table "${table}" differs from the original`);
         await nextTurn();

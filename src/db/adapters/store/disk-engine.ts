@@ -6,7 +6,7 @@ import { StorageError } from "../../wal/index.ts";
 import { makeDirectory, sizeOf, sync, syncNow } from "../directories.ts";
 import { SQLITE } from "../sqlite/sqlite-format.ts";
 import { storageError } from "../storage-errors.ts";
-import { copyRows, requireSpaceForCopy, verifyCopy } from "./copy-rows.ts";
+import { copyRows, requireSpaceForCopy } from "./copy-rows.ts";
 import { batchFrom, DiskView, getFrom, rangeFrom } from "./disk-view.ts";
 import {
   type Generation,
@@ -18,7 +18,7 @@ import {
 } from "./generations.ts";
 import { OpenViews } from "./open-views.ts";
 import { nextTransaction, PendingRows } from "./pending-rows.ts";
-import type { EngineSizes, FileFormat, StoreFile } from "./store-file.ts";
+import type { EngineSizes, StoreFile } from "./store-file.ts";
 
 /** The files keep growing while a view is open, so an unused one is closed after this time. */
 const DEFAULT_VIEW_MS_MAX = 3_600_000;
@@ -36,24 +36,6 @@ export interface DiskEngineOptions {
   readonly isReadOnly?: boolean;
   /** A transaction is durable, `seconds` after it was started. */
   readonly onCommit?: (seconds: number) => void;
-  /** The format of a new engine. The default is SQLite. An existing engine keeps the format of its file. */
-  readonly newFormat?: FileFormat;
-}
-
-export interface ConversionOptions {
-  /** Returns the disk space that the copy must leave free. */
-  readonly reserveBytes: () => number;
-  /** Called between two batches of rows. It can abort the conversion by throwing. */
-  readonly beforeBatch: () => void;
-  /** Called when the copy is durable and verified, before it replaces the old file. */
-  readonly beforeSwitch: () => Promise<void>;
-}
-
-interface CopyOptions {
-  /** The estimated size of the copy. */
-  readonly dataBytes: number;
-  readonly reserveBytes: () => number;
-  readonly beforeBatch?: () => void;
 }
 
 /**
@@ -73,10 +55,8 @@ export class DiskEngine implements Engine {
   private _commits = 0;
   private _flushedCommits = 0;
   private isWriting = false;
-  /** The defragmentation or conversion in progress. No transaction starts meanwhile. */
+  /** The defragmentation in progress. Concurrent callers share it, and no transaction starts meanwhile. */
   private activeCopy: Promise<void> | undefined;
-  /** The requested defragmentation, which may still be waiting for a conversion. Concurrent callers share it. */
-  private pendingDefragmentation: Promise<void> | undefined;
   private failure: StorageError | undefined;
   private flushWaiters: (() => void)[] = [];
   private flushListener: (() => void) | undefined;
@@ -102,7 +82,7 @@ export class DiskEngine implements Engine {
         makeDirectory(directory);
         removeUnfinishedCopies(directory); // opening the file may need their space
       }
-      this.generation = newestGeneration(directory) ?? { number: 1, format: options.newFormat ?? SQLITE };
+      this.generation = newestGeneration(directory) ?? { number: 1, format: SQLITE };
       file = this.openFile(this.generation);
       this.file = file;
       if (isReadOnly) return;
@@ -111,10 +91,6 @@ export class DiskEngine implements Engine {
       void file?.close();
       throw storageError(`open the store in ${directory}`, error);
     }
-  }
-
-  get format(): FileFormat {
-    return this.generation.format;
   }
 
   get commits(): number {
@@ -173,25 +149,14 @@ export class DiskEngine implements Engine {
    * engine then continues with the old file. A failure to switch to the finished copy also goes to `onFailure`.
    */
   async defragment(reserveBytes = (): number => 0): Promise<void> {
-    const writeCopy = (path: string): Promise<void> =>
-      this.copyTo(path, this.format, { dataBytes: this.sizes().bytesInUse, reserveBytes });
-    this.pendingDefragmentation ??= this.withWritesPaused(() =>
-      this.replaceFile("defragment", this.format, writeCopy),
-    ).finally(() => {
-      this.pendingDefragmentation = undefined;
-    });
-    return this.pendingDefragmentation;
-  }
-
-  /** Like `defragment`, but the new file is a SQLite file, and it is compared with the old file before the switch. */
-  async convert({ reserveBytes, beforeBatch, beforeSwitch }: ConversionOptions): Promise<void> {
-    const writeCopy = async (path: string): Promise<void> => {
-      const dataBytes = this.file.convertedBytes?.() ?? this.sizes().bytesInUse;
-      await this.copyTo(path, SQLITE, { dataBytes, reserveBytes, beforeBatch });
-      await verifyCopy(this.file, { path, format: SQLITE }, beforeBatch);
-      await beforeSwitch();
-    };
-    await this.withWritesPaused(() => this.replaceFile("convert", SQLITE, writeCopy));
+    const currentTransaction = (): Promise<void> => (this.isWriting ? this.nextFlush() : Promise.resolve());
+    this.activeCopy ??= currentTransaction()
+      .then(() => this.replaceFile(reserveBytes))
+      .finally(() => {
+        this.activeCopy = undefined;
+        this.writeNext();
+      });
+    return this.activeCopy;
   }
 
   /** Waits until everything is durable, and closes the files. Closes all of `options.views`, too. */
@@ -213,8 +178,10 @@ export class DiskEngine implements Engine {
   }
 
   private openFile(generation: Generation): StoreFile {
-    const { onFailure, isReadOnly } = this;
-    return generation.format.open(pathOf(this.directory, generation), { onFailure, isReadOnly });
+    const path = pathOf(this.directory, generation);
+    if (this.isReadOnly) return generation.format.openReadOnly(path);
+    assert(generation.format === SQLITE, "an lmdb store is converted before it is opened for writing");
+    return SQLITE.open(path, this.onFailure);
   }
 
   private writeNext(): void {
@@ -251,63 +218,43 @@ export class DiskEngine implements Engine {
     });
   }
 
-  /** Runs `copy` after any other copy and the current transaction, and delays further transactions until it ends. */
-  private async withWritesPaused(copy: () => Promise<void>): Promise<void> {
-    while (this.activeCopy !== undefined) await this.activeCopy.catch(() => undefined);
-    const currentTransaction = this.isWriting ? this.nextFlush() : Promise.resolve();
-    this.activeCopy = currentTransaction.then(copy).finally(() => {
-      this.activeCopy = undefined;
-      this.writeNext();
-    });
-    await this.activeCopy;
-  }
-
   /**
-   * Lets `writeCopy` create the next generation under a temporary name, and switches to it. Returns early, and ignores
-   * errors, if the engine is abandoned meanwhile, because its files are then gone.
+   * Writes the next generation under a temporary name, and switches to it. Returns early, and ignores errors, if the
+   * engine is abandoned meanwhile, because its files are then gone.
    */
-  private async replaceFile(
-    action: string,
-    format: FileFormat,
-    writeCopy: (path: string) => Promise<void>,
-  ): Promise<void> {
+  private async replaceFile(reserveBytes: () => number): Promise<void> {
     if (this.closed) return;
-    const next = { number: this.generation.number + 1, format };
+    const next = { number: this.generation.number + 1, format: SQLITE };
     const path = pathOf(this.directory, next);
     const temporary = `${path}.new`;
     try {
-      removeDatabase(temporary, format);
-      await writeCopy(temporary);
-      renameDatabase({ from: temporary, to: path }, format);
+      removeDatabase(temporary, SQLITE);
+      await this.copyTo(temporary, reserveBytes);
+      renameDatabase({ from: temporary, to: path }, SQLITE);
     } catch (error) {
       if (this.closed) return;
-      for (const file of [temporary, path]) removeDatabase(file, format);
-      throw storageError(`${action} ${this.file.path}`, error);
+      for (const file of [temporary, path]) removeDatabase(file, SQLITE);
+      throw storageError(`defragment ${this.file.path}`, error);
     }
     await this.switchTo(next);
   }
 
-  private async copyTo(
-    path: string,
-    format: FileFormat,
-    { dataBytes, reserveBytes, beforeBatch }: CopyOptions,
-  ): Promise<void> {
-    const check = (): void => {
-      beforeBatch?.();
+  private async copyTo(path: string, reserveBytes: () => number): Promise<void> {
+    const dataBytes = this.sizes().bytesInUse;
+    const check = (): void =>
       requireSpaceForCopy(this.directory, { dataBytes, writtenBytes: sizeOf(path), reserveBytes: reserveBytes() });
-    };
     check();
-    await copyRows(this.file, format.build(path), check);
+    await copyRows(this.file, SQLITE.build(path), check);
   }
 
   /** The next startup may choose the new file, and would lose commits to the old one. So a failure stops the engine. */
   private async switchTo(next: Generation): Promise<void> {
-    const old = { file: this.file, format: this.format };
+    const old = this.file;
     try {
       this.file = this.openFile(next); // immediately, so that no other program can lock the file first
       this.generation = next;
       await sync(this.directory);
-      removeDatabase(old.file.path, old.format);
+      removeDatabase(old.path, SQLITE);
     } catch (cause) {
       if (!this.closed) {
         const error = new StorageError(`cannot switch to ${pathOf(this.directory, next)}: ${messageOf(cause)}`, {
@@ -318,9 +265,9 @@ export class DiskEngine implements Engine {
       }
     }
     // Open views continue with the deleted file, whose space is freed when the last one is closed.
-    this.markDeleted(old.file);
-    const hasViews = this.views.of(old.file).length > 0;
-    const closed = this.closeAfterViews(old.file);
+    this.markDeleted(old);
+    const hasViews = this.views.of(old).length > 0;
+    const closed = this.closeAfterViews(old);
     if (!hasViews) await closed;
   }
 

@@ -72,14 +72,14 @@ test("EngineDirectory removes symbolic links, but never their targets", async ()
   assert.deepEqual([readdirSync(directory), readdirSync(target)], [["version"], ["1.sqlite"]]);
 });
 
-test("opening a version 1 store directory upgrades it to format version 2", async () => {
+test("opening a version 1 store directory for writing upgrades it to format version 3", async () => {
   const directory = path.join(temporaryDirectory(), "engines");
   await new EngineDirectory(directory, { identity, onFailure }).close();
   const version = path.join(directory, "version");
   const text = readFileSync(version, "utf8");
   writeFileSync(version, text.replace('"version":3', '"version":1'));
   await new EngineDirectory(directory, { identity, onFailure }).close();
-  assert.equal(readFileSync(version, "utf8"), text.replace('"version":3', '"version":2'));
+  assert.equal(readFileSync(version, "utf8"), text);
 });
 
 test("a foreign, newer or corrupt store directory is rejected without being modified", async () => {

@@ -6,12 +6,11 @@ import { freeSpace } from "../../../platform/files/index.ts";
 import { type Engines, isEngineName } from "../../replica/index.ts";
 import { CorruptionError, type Identity, StorageError } from "../../wal/index.ts";
 import { freeBytes, makeDirectory, syncNow } from "../directories.ts";
-import { LMDB } from "../lmdb/lmdb-format.ts";
 import { prefetching } from "../sqlite/prefetch.ts";
 import { SQLITE } from "../sqlite/sqlite-format.ts";
 import { KEPT_WAL_BYTES } from "../sqlite/wal-file.ts";
 import { withStorageError } from "../storage-errors.ts";
-import { type ConversionOptions, DiskEngine, type DiskEngineOptions } from "./disk-engine.ts";
+import { DiskEngine, type DiskEngineOptions } from "./disk-engine.ts";
 import {
   newestGeneration,
   pathOf,
@@ -19,8 +18,8 @@ import {
   removeOtherGenerations,
   removeUnfinishedCopies,
 } from "./generations.ts";
-import type { EngineSizes, FileFormat } from "./store-file.ts";
-import { allowSqlite, claimDirectory, isVersionFile, requireOwner, SQLITE_VERSION } from "./version-file.ts";
+import type { EngineSizes } from "./store-file.ts";
+import { claimDirectory, isVersionFile, requireOwner } from "./version-file.ts";
 
 const NAME = /^[a-z0-9-]{1,40}$/;
 /** Releases up to 0.6.0 add this suffix to a directory while they delete it. */
@@ -33,12 +32,8 @@ interface EngineDirectoryOptions extends DiskEngineOptions {
 }
 
 export class EngineDirectory implements Engines {
+  readonly preallocatedBytes = KEPT_WAL_BYTES;
   private readonly directory: string;
-  private readonly identity: Identity;
-  /**
-   * The format version. While it is below SQLITE_VERSION, new engines use lmdb, so that earlier releases can read them.
-   */
-  private version: number;
   private readonly ownsName: (name: string) => boolean;
   private readonly options: DiskEngineOptions;
   private readonly openEngines = new Map<string, DiskEngine>();
@@ -52,25 +47,14 @@ export class EngineDirectory implements Engines {
   constructor(directory: string, { identity, ownsName, ...options }: EngineDirectoryOptions) {
     this.directory = path.resolve(directory);
     this.options = options;
-    this.identity = identity;
     this.ownsName = ownsName ?? ((name) => NAME.test(name));
-    this.version = withStorageError(`open the store in ${this.directory}`, () => {
-      if (options.isReadOnly === true) return requireOwner(this.directory, identity);
+    withStorageError(`open the store in ${this.directory}`, () => {
+      if (options.isReadOnly === true) return void requireOwner(this.directory, identity);
       makeDirectory(this.directory);
-      const version = claimDirectory(this.directory, identity, readdirSync(this.directory));
+      claimDirectory(this.directory, identity, readdirSync(this.directory));
       for (const name of readdirSync(this.directory))
         if (name.endsWith(REMOVED_SUFFIX) && this.ownsName(path.parse(name).name)) this.delete(name);
-      return version;
     });
-  }
-
-  /** Returns "lmdb" if any open engine has not been converted yet. */
-  get format(): FileFormat["name"] {
-    return [...this.openEngines.values()].some(({ format }) => format === LMDB) ? "lmdb" : "sqlite";
-  }
-
-  get preallocatedBytes(): number {
-    return this.version < SQLITE_VERSION ? 0 : KEPT_WAL_BYTES;
   }
 
   list(): readonly string[] {
@@ -88,15 +72,13 @@ export class EngineDirectory implements Engines {
     const directory = path.join(this.directory, name);
     if (!existsSync(directory)) return;
     const generation = withStorageError(`list ${directory}`, () => newestGeneration(directory));
-    // lmdb reads through a memory map, for which the kernel reads ahead by itself.
     if (generation?.format === SQLITE) yield* prefetching(pathOf(directory, generation));
   }
 
   open(name: string): DiskEngine {
     assert(NAME.test(name), "an engine's name has lower-case letters, digits and -");
     assert(!this.openEngines.has(name), "an engine is opened once at a time");
-    const newFormat = this.version < SQLITE_VERSION ? LMDB : SQLITE;
-    const engine = new DiskEngine(path.join(this.directory, name), { ...this.options, newFormat });
+    const engine = new DiskEngine(path.join(this.directory, name), this.options);
     this.openEngines.set(name, engine);
     return engine;
   }
@@ -138,6 +120,12 @@ export class EngineDirectory implements Engines {
     });
   }
 
+  /** Deletes the temporary files that a crash has left in an engine, even with `isReadOnly`. Throws StorageError. */
+  removeUnfinishedCopies(name: string): void {
+    const directory = path.join(this.directory, name);
+    withStorageError(`clean up ${directory}`, () => removeUnfinishedCopies(directory));
+  }
+
   /** The sum over all open engines. */
   sizes(): EngineSizes {
     const all = [...this.openEngines.values()].map((engine) => engine.sizes());
@@ -171,26 +159,7 @@ export class EngineDirectory implements Engines {
   }
 
   /**
-   * Converts all open engines to SQLite. See `DiskEngine.convert`. A crash after any of the three steps is safe,
-   * because the newest file of an engine determines its format:
-   *
-   * 1. Write the copy under a temporary name, sync it, and compare it with the original.
-   * 2. Raise the format version. From now on, earlier releases reject the directory.
-   * 3. Rename the copy to the next generation, sync the directory, and delete the original.
-   */
-  async convert(options: Omit<ConversionOptions, "beforeSwitch">): Promise<void> {
-    const beforeSwitch = async (): Promise<void> => {
-      await allowSqlite(this.directory, this.identity);
-      this.version = SQLITE_VERSION;
-    };
-    // The iterator also visits an engine that is opened meanwhile, for a snapshot from the leader.
-    for (const engine of this.openEngines.values()) {
-      if (engine.format === LMDB) await engine.convert({ ...options, beforeSwitch });
-    }
-  }
-
-  /**
-   * Deletes unfinished copies, and recovers the files on a disk that may be full (see `FileFormat.recover`). This
+   * Deletes unfinished copies, and recovers the files on a disk that may be full (see `WritableFormat.recover`). This
    * writes even with `isReadOnly`. No engine may be open. Throws CorruptionError or StorageError.
    */
   recover(): void {
@@ -199,10 +168,10 @@ export class EngineDirectory implements Engines {
       const directory = path.join(this.directory, name);
       withStorageError(`recover the store in ${directory}`, () => {
         const generation = newestGeneration(directory);
-        if (generation === undefined) return;
+        if (generation?.format !== SQLITE) return;
         syncNow(directory);
         removeUnfinishedCopies(directory);
-        generation.format.recover(pathOf(directory, generation));
+        SQLITE.recover(pathOf(directory, generation));
       });
     }
   }
@@ -228,14 +197,11 @@ export function removeEngines(directory: string): void {
   }
 }
 
-/**
- * Whether an engine lacks the rows of "meta", which come last in a snapshot. An lmdb file is not examined, because a
- * corrupt one can crash the process, and because opening an lmdb store needs no space for a checkpoint.
- */
+/** Whether an engine lacks the rows of "meta", which come last in a snapshot. */
 function isPartlyReceived(directory: string): boolean {
   const generation = newestGeneration(directory);
-  if (generation?.format !== SQLITE) return false;
-  const file = SQLITE.open(pathOf(directory, generation), { isReadOnly: true, onFailure: () => undefined });
+  if (generation === undefined) return false;
+  const file = generation.format.openReadOnly(pathOf(directory, generation));
   try {
     const [firstRow] = file.range("meta", {});
     return firstRow === undefined;

@@ -5,7 +5,7 @@ import { existsSync, lstatSync, readdirSync, renameSync, rmdirSync, rmSync, unli
 import path from "node:path";
 import { isSystemError } from "../../../base/index.ts";
 import { syncNow } from "../directories.ts";
-import { LMDB } from "../lmdb/lmdb-format.ts";
+import { LMDB } from "../lmdb/lmdb-file.ts";
 import { SQLITE } from "../sqlite/sqlite-format.ts";
 import type { FileFormat } from "./store-file.ts";
 

@@ -1,7 +1,7 @@
-// The interface between the storage engine and the database file that holds its rows. ../sqlite implements it for all
-// new stores, and ../lmdb for the stores of earlier releases until they are converted.
+// The interface between the storage engine and the database file that holds its rows. ../sqlite implements it.
+// The stores of earlier releases (../lmdb) can only be read.
 import type { EngineReader, EngineView, Write } from "../../mvcc/index.ts";
-import type { StorageError } from "../../wal/index.ts";
+import { StorageError } from "../../wal/index.ts";
 
 export interface EngineSizes {
   /** The size of the database, including its unused pages. */
@@ -28,11 +28,9 @@ export interface StoreFile extends EngineReader {
   view(): EngineView;
   /** The disk space that writes have used, and that cannot be reused until the open views are closed. */
   viewGrowthBytes(): number;
-  /** Resolves when the checkpoint that follows the closing of a view has run. Only SQLite files implement this method. */
+  /** Resolves when the checkpoint that follows the closing of a view has run. A read-only file has none. */
   checkpointed?(): Promise<void>;
   sizes(): EngineSizes;
-  /** Estimates the size of the rows in a new SQLite file. Only lmdb files implement this method. */
-  convertedBytes?(): number;
   /** Reports that the file has been deleted, so writes need not reach it any more. Open views remain readable. */
   markDeleted?(): void;
   /** Closes the file. Close its views first. After a failed write, the promise may never settle. */
@@ -49,26 +47,45 @@ export interface FileBuilder {
   abort(): Promise<void>;
 }
 
-export interface FileOptions {
-  /**
-   * Called if a transaction cannot be written or synced. The state on disk is then unknown, so the process must stop.
-   */
-  readonly onFailure: (error: StorageError) => void;
-  readonly isReadOnly?: boolean;
-}
-
 export interface FileFormat {
-  readonly name: "sqlite" | "lmdb";
   readonly extension: string;
   /** Appending this suffix to the name of a database file gives the name of the second file that belongs to it. */
   readonly companionSuffix: string;
-  /** Opens a file, or creates it. Throws CorruptionError or StorageError. */
-  open(path: string, options: FileOptions): StoreFile;
+  /** Opens an existing file without changing it. Throws CorruptionError or StorageError. */
+  openReadOnly(path: string): StoreFile;
+}
+
+export interface WritableFormat extends FileFormat {
+  /**
+   * Opens a file, or creates it. Throws CorruptionError or StorageError. `onFailure` is called if a transaction cannot
+   * be written or synced. The state on disk is then unknown, so the process must stop.
+   */
+  open(path: string, onFailure: (error: StorageError) => void): StoreFile;
   /** Creates a file for a copy of a store. Throws StorageError or a system error. */
   build(path: string): FileBuilder;
   /**
-   * Recovers a closed file on a disk that may be full. Afterwards, everything that a read-only `open` finds is durable,
-   * and the space of a failed transaction is free if possible. Throws like `open`, or a system error.
+   * Recovers a closed file on a disk that may be full. Afterwards, everything that `openReadOnly` finds is durable, and
+   * the space of a failed transaction is free if possible. Throws like `open`, or a system error.
    */
   recover(path: string): void;
+}
+
+/** Wraps the reader of a file that never changes, so that all views can share it. */
+export function readOnlyFile(
+  path: string,
+  reader: EngineReader & { close(): void },
+  sizes: () => EngineSizes,
+): StoreFile {
+  const reads = { get: reader.get.bind(reader), range: reader.range.bind(reader) };
+  return {
+    path,
+    ...reads,
+    view: () => ({ ...reads, close: () => undefined }),
+    viewGrowthBytes: () => 0,
+    sizes,
+    write() {
+      throw new StorageError(`cannot write ${path}: the file was opened read-only`);
+    },
+    close: async () => reader.close(),
+  };
 }

@@ -9,14 +9,10 @@ import { replaceFile, syncNow } from "../directories.ts";
 
 const VERSION_FILE = "version";
 /**
- * Version 1 had no checksum of all rows (src/db/mvcc/storage/write-buffer.ts). It is upgraded to 2 when it is opened.
+ * The directory may contain SQLite files. Releases that know only versions 1 and 2, which use lmdb, must reject it: they
+ * would delete those files, because they do not know their names.
  */
-const LMDB_VERSION = 2;
-/**
- * The directory may contain SQLite files. Earlier releases must reject it: they would delete those files, because they
- * do not know their names.
- */
-export const SQLITE_VERSION = 3;
+const SQLITE_VERSION = 3;
 const FILE_MODE = 0o600;
 
 /** Fields are only ever added, so every release can read these. The IDs are hexadecimal. */
@@ -24,17 +20,14 @@ const CONTENT = z.object({ product: z.string(), version: z.int(), clusterId: z.s
 const PRODUCT = "keelson store";
 
 /**
- * Checks the version file of `directory`, or writes one if the directory is empty. Returns the format version. Throws
- * IncompatibleError if the directory has a newer format, belongs to another member or isn't a store, and
- * CorruptionError if the file is corrupt. System errors pass through.
+ * Prepares `directory` for writing: checks its version file and raises the version, or writes the file if the directory
+ * is empty. Throws IncompatibleError if the directory has a newer format, belongs to another member or isn't a store,
+ * and CorruptionError if the file is corrupt. System errors pass through.
  */
-export function claimDirectory(directory: string, identity: Identity, entries: readonly string[]): number {
-  const file = path.join(directory, VERSION_FILE);
-  if (existsSync(file)) {
-    const version = requireOwner(directory, identity);
-    if (version >= LMDB_VERSION) return version;
-    writeVersion(file, identity, LMDB_VERSION);
-    return LMDB_VERSION;
+export function claimDirectory(directory: string, identity: Identity, entries: readonly string[]): void {
+  if (existsSync(path.join(directory, VERSION_FILE))) {
+    if (requireOwner(directory, identity) < SQLITE_VERSION) adoptDirectory(directory, identity);
+    return;
   }
   const foreign = entries.find((name) => !name.endsWith(".new"));
   if (foreign !== undefined)
@@ -42,17 +35,16 @@ export function claimDirectory(directory: string, identity: Identity, entries: r
       `${directory} holds ${foreign} but no file "${VERSION_FILE}": it is not a store of this program`,
     );
   adoptDirectory(directory, identity);
-  return SQLITE_VERSION;
 }
 
-/** Writes the version file of a new store, whatever else `directory` contains. Throws system errors. */
+/** Writes the current version file, whatever else `directory` contains. Throws system errors. */
 export function adoptDirectory(directory: string, identity: Identity): void {
-  writeVersion(path.join(directory, VERSION_FILE), identity, SQLITE_VERSION);
+  writeVersion(path.join(directory, VERSION_FILE), identity);
 }
 
 /** Raises the version of `directory` to SQLITE_VERSION, durably. Rejects with system errors. */
 export function allowSqlite(directory: string, identity: Identity): Promise<void> {
-  return replaceFile(path.join(directory, VERSION_FILE), versionText(identity, SQLITE_VERSION));
+  return replaceFile(path.join(directory, VERSION_FILE), versionText(identity));
 }
 
 /**
@@ -67,16 +59,16 @@ export function isVersionFile(name: string): boolean {
   return name === VERSION_FILE || name === `${VERSION_FILE}.new`;
 }
 
-function versionText(identity: Identity, version: number): string {
-  return `${JSON.stringify({ product: PRODUCT, version, ...formatIdentity(identity) })}\n`;
+function versionText(identity: Identity): string {
+  return `${JSON.stringify({ product: PRODUCT, version: SQLITE_VERSION, ...formatIdentity(identity) })}\n`;
 }
 
-function writeVersion(file: string, identity: Identity, version: number): void {
+function writeVersion(file: string, identity: Identity): void {
   const temporary = `${file}.new`;
   const descriptor = openSync(temporary, "w", FILE_MODE);
   inheritOwnerSync(temporary);
   try {
-    writeSync(descriptor, versionText(identity, version));
+    writeSync(descriptor, versionText(identity));
     fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);

@@ -161,7 +161,7 @@ export class ViewCopies {
   }
 }
 
-/** Only SQLite's files have checkpoints to hold back. */
+/** A read-only file has no checkpoints to hold back. */
 function isCopyDue({ file, dataBytes }: CopySource): boolean {
   const dueBytes = Math.max(DUE_GROWTH.bytesMin, DUE_GROWTH.share * dataBytes);
   return file.checkpointed !== undefined && file.viewGrowthBytes() > dueBytes;

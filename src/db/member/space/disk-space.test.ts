@@ -31,7 +31,7 @@ function lone({ freeMib = 0, usedMib = 0, unusedMib = 0, unstoredMib = 0, copyMi
 
 test("DiskSpace limits in-flight writes by the free disk space, regardless of unused store pages", () => {
   const { space } = lone({ freeMib: 15, unusedMib: 60 });
-  space.admitted(2 * MIB);
+  space.admitted(MIB);
   assert.equal(space.isBusy(0.5 * MIB), false);
   assert.equal(space.isBusy(MIB), true);
 });
