@@ -2,7 +2,7 @@
 //
 // A backup lists changes in revision order, so replaying them up to a revision gives the keys at that revision. The
 // index holds only the position of each key's record, so its memory does not depend on the size of the values.
-import { compactionsIn, requireCountable } from "./backup.ts";
+import { compactionsIn, requireCountable } from "./backup-revisions.ts";
 import type { BoltFile } from "./bolt/reader.ts";
 import { compareBytes, type KeyText, textOf } from "./bytes.ts";
 import { decodeKeyValue } from "./key-value.ts";

@@ -1,23 +1,22 @@
 // Backups in etcd's snapshot format, a bbolt file. etcd's tools can read ours, and we can restore etcd's.
 
 import { isWrittenByEtcd } from "./backup-origin.ts";
+import { COMPACTION_NAMES, compactionsIn, requireCountable } from "./backup-revisions.ts";
 import { PAGE_BYTES } from "./bolt/pages.ts";
-import { BoltError, BoltFile, type ReadFile } from "./bolt/reader.ts";
+import { BoltFile, type ReadFile } from "./bolt/reader.ts";
 import { type BucketRows, boltPages, writeBolt } from "./bolt/writer.ts";
-import { bytesOf, compareBytes } from "./bytes.ts";
+import { bytesOf } from "./bytes.ts";
 import { decodeKeyValue } from "./key-value.ts";
 import { decodeLease, encodeLease } from "./lease-record.ts";
-import { RESTORED_REVISION_MAX, revisionKey, revisionOf } from "./revision.ts";
+import { revisionKey, revisionOf } from "./revision.ts";
 import { COMMIT_BYTES, type Engine, type EngineView, type Row, type Write } from "./storage/engine.ts";
-import { encodeNumber, readNumber, type StoreNumber } from "./store-state.ts";
+import { encodeNumber, readNumber } from "./store-state.ts";
 
 /**
  * The buckets of every backup. "key" and "lease" hold the same rows as the store's tables of those names. "meta" holds
  * only the compaction revisions, in etcd's encoding.
  */
 const BUCKETS = ["key", "lease", "meta"];
-/** The names of the compaction revisions in "meta". etcd encodes their values as revision keys. */
-const COMPACTION_NAMES: readonly StoreNumber[] = ["finishedCompactRev", "scheduledCompactRev"];
 
 /**
  * A second copy of the leases that includes the deadlines of key leases (leases granted by a put with a TTL). It is
@@ -146,25 +145,6 @@ export function revisionIn(file: BoltFile): number {
   return revision;
 }
 
-/** Like `revisionIn`, but reads only the last key. */
-export function lastRevisionIn(file: BoltFile): number {
-  const lastKey = file.lastKey("key");
-  const compacted = Array.from(compactionsIn(file), ([, revision]) => revision);
-  return Math.max(1, lastKey === undefined ? 0 : revisionOf(lastKey).main, ...compacted);
-}
-
-/** Yields the finished and the scheduled compaction revision, if the file has them. */
-export function* compactionsIn(
-  file: BoltFile,
-): Generator<readonly [name: Uint8Array, revision: number], void, undefined> {
-  for (const [name, value] of file.rows("meta")) {
-    if (!COMPACTION_NAMES.some((one) => compareBytes(bytesOf(one), name) === 0)) continue;
-    const { main } = revisionOf(value);
-    requireCountable("revision", main);
-    yield [name, main];
-  }
-}
-
 /** The main revision of a row of the table "key". Throws BoltError if one of its numbers is too high. */
 function checkedRevision(key: Uint8Array, record: Uint8Array): number {
   const { main, sub } = revisionOf(key);
@@ -173,14 +153,4 @@ function checkedRevision(key: Uint8Array, record: Uint8Array): number {
   requireCountable("revision", Math.max(createRevision, modRevision));
   requireCountable("version of a key", version);
   return main;
-}
-
-/**
- * Throws BoltError if a counter in a backup, such as a revision, is too large to keep incrementing. etcd's counters
- * have 63 bits, but JavaScript numbers are exact only up to 2^53.
- */
-export function requireCountable(what: string, value: number): void {
-  if (value <= RESTORED_REVISION_MAX) return;
-  const fault = `it has a ${what} above the limit of ${RESTORED_REVISION_MAX}`;
-  throw new BoltError(`${fault}; copy the keys with etcdctl make-mirror instead`);
 }
