@@ -1,7 +1,7 @@
-// Saves a snapshot atomically: the file is written under a temporary name, verified, synced, and then renamed.
+// Writes a snapshot under a temporary name, and verifies and syncs it, so that the caller can rename it atomically.
 import { createHash } from "node:crypto";
 import { fsync } from "node:fs";
-import { type FileHandle, open, rename, rm } from "node:fs/promises";
+import { type FileHandle, lstat, open, rm } from "node:fs/promises";
 import path from "node:path";
 import { promisify } from "node:util";
 import { noSpaceError, type SpaceShortage, usableBytes } from "../platform/files/index.ts";
@@ -11,29 +11,24 @@ import { RpcError } from "../protocol/etcd/index.ts";
 const HASH_BYTES = 32;
 const CHUNK_BYTES = 1 << 20;
 
-interface Names {
-  /** The final path of the snapshot. */
-  readonly file: string;
-  /** The temporary path that is used until the snapshot is complete. An existing file at this path is overwritten. */
-  readonly part: string;
-}
-
 /** A snapshot file that is being written. All methods propagate file system errors. */
 export class SnapshotFile {
-  readonly #names: Names;
+  readonly #part: string;
   readonly #handle: FileHandle;
   #bytes = 0;
   /** Set if the snapshot fits only if the file system compresses it. */
   #shortage: SpaceShortage | undefined;
   #syncedBytes = 0;
 
-  private constructor(names: Names, handle: FileHandle) {
-    this.#names = names;
+  private constructor(part: string, handle: FileHandle) {
+    this.#part = part;
     this.#handle = handle;
   }
 
-  static async create(names: Names): Promise<SnapshotFile> {
-    return new SnapshotFile(names, await open(names.part, "w+", 0o600));
+  /** `part` is the temporary path. An existing file at this path is deleted, because a killed save may have left it. */
+  static async create({ part }: { readonly part: string }): Promise<SnapshotFile> {
+    await rm(part, { force: true }); // if its save is still running, the two must not write into the same file
+    return new SnapshotFile(part, await open(part, "wx+", 0o600));
   }
 
   /** The number of bytes written. */
@@ -47,7 +42,7 @@ export class SnapshotFile {
    */
   expectSize(contentBytes: number): void {
     const neededBytes = contentBytes + HASH_BYTES;
-    const availableBytes = usableBytes(path.dirname(this.#names.part));
+    const availableBytes = usableBytes(path.dirname(this.#part));
     if (neededBytes > availableBytes) this.#shortage = { neededBytes, availableBytes };
   }
 
@@ -62,25 +57,32 @@ export class SnapshotFile {
     this.#bytes += bytes.length;
   }
 
-  /** Checks the hash, syncs the file and renames it. Rejects with RpcError "data-loss" if the snapshot is damaged. */
+  /** Checks the hash, and syncs the file. Rejects with RpcError if the snapshot is damaged or has been deleted. */
   async finish(): Promise<void> {
-    const { file, part } = this.#names;
     await this.#check();
     await sync(this.#handle);
-    await rename(part, file);
-    const directory = await open(path.dirname(file), "r");
-    await sync(directory).finally(() => directory.close());
+    if (!(await this.#hasName()))
+      throw new RpcError(
+        "failed-precondition",
+        `another save to the same file has deleted ${this.#part}; nothing was saved`,
+      );
   }
 
-  /** Closes the file, and removes it if it is unfinished. */
+  /** Closes the file, and removes it unless it has been renamed. */
   async close(): Promise<void> {
-    await this.#handle.close();
-    await rm(this.#names.part, { force: true });
+    const hasName = await this.#hasName().finally(() => this.#handle.close());
+    if (hasName) await rm(this.#part, { force: true });
+  }
+
+  /** Whether the temporary path still refers to this file. */
+  async #hasName(): Promise<boolean> {
+    const named = await lstat(this.#part).catch(() => undefined);
+    return named !== undefined && named.ino === (await this.#handle.stat()).ino;
   }
 
   /** The other half is left for other programs, such as a member on the same volume. */
   async #requireHalfFree(nextBytes: number, shortage: SpaceShortage): Promise<void> {
-    const directory = path.dirname(this.#names.part);
+    const directory = path.dirname(this.#part);
     const fits = (): boolean => {
       const unsyncedBytes = this.#bytes - this.#syncedBytes + nextBytes;
       return usableBytes(directory) - unsyncedBytes > shortage.availableBytes / 2;
@@ -105,6 +107,12 @@ export class SnapshotFile {
     if (!hash.digest().equals(await read(contentBytes, HASH_BYTES)))
       throw new RpcError("data-loss", "the snapshot is corrupt: its checksum does not match; nothing was saved");
   }
+}
+
+/** Flushes a file or a directory to disk. */
+export async function syncPath(file: string): Promise<void> {
+  const handle = await open(file, "r");
+  await sync(handle).finally(() => handle.close());
 }
 
 /** Flushes a file to disk through its descriptor, because file handles under Yarn lack the `sync` method. */

@@ -42,11 +42,12 @@ for (const signal of ["SIGINT", "SIGTERM"]) {
 
   test(`after ${signal}, an offline backup removes its partial file and keeps the previous backup`, async () => {
     const file = path.join(directory, `${signal}.db`);
-    writeFileSync(file, "previous");
+    const previous = readFileSync(path.join(directory, "source.db"));
+    writeFileSync(file, previous);
     const patch = signalBefore("src/client/snapshot-file.ts", "return new SnapshotFile(");
     const { status, stderr } = await runPatched(["snapshot", "save", file, "--data-dir=stopped"], patch);
     assert.match(stderr, /^Error: interrupted/);
-    assert.deepEqual([status, readFileSync(file, "utf8"), existsSync(`${file}.part`)], [1, "previous", false]);
+    assert.deepEqual([status, readFileSync(file).equals(previous), existsSync(`${file}.part`)], [1, true, false]);
   });
 
   test(`after ${signal}, shrink writes its best scenario and exits with 130`, async () => {

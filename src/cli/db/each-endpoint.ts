@@ -4,7 +4,7 @@ import { messageOf, printable } from "../../base/index.ts";
 import { RpcError } from "../../client/index.ts";
 import { type ClusterConnection, isOutage, UnreachableError } from "../../client/internal/index.ts";
 import { writeStderr } from "../../platform/terminal/index.ts";
-import { Cluster, KV } from "../../protocol/etcd/proto/index.ts";
+import { Cluster, KV, Maintenance } from "../../protocol/etcd/proto/index.ts";
 import { connectTo } from "./connect.ts";
 import { hintLine } from "./hints.ts";
 import { CommandFailure, type DatabaseFlags, type Session } from "./session.ts";
@@ -74,9 +74,10 @@ export async function callEachEndpoint<T>(
 
 /**
  * Returns the first endpoint to complete a linearizable read, which proves that its member has every acknowledged
- * write. Throws CommandFailure with each endpoint's reason if none does.
+ * write. If none does, returns the one that reports the highest revision. Throws CommandFailure with each endpoint's
+ * reason if none responds.
  */
-export async function findUpToDateEndpoint({ flags, read }: Session): Promise<string> {
+export async function findMostCurrentEndpoint({ flags, read }: Session): Promise<string> {
   const candidates = flags.endpoints.map((endpoint) => ({ endpoint, connection: connectTo([endpoint], flags) }));
   try {
     return await Promise.any(
@@ -87,10 +88,15 @@ export async function findUpToDateEndpoint({ flags, read }: Session): Promise<st
     );
   } catch (error) {
     if (!(error instanceof AggregateError)) throw error;
-    const reasons = flags.endpoints.map((endpoint, index) => `${endpoint} (${messageOf(error.errors[index])})`);
-    throw new CommandFailure(
-      `no endpoint passed a linearizable read: ${reasons.join(", ")}; to use a member that has no quorum, pass only that member in --endpoints`,
+    const statuses = await callEachEndpoint(flags.endpoints, flags, (connection) =>
+      connection.unary(Maintenance.method.status, {}, read),
     );
+    const [highest] = statuses
+      .filter((status) => "answer" in status)
+      .sort((a, b) => Number((b.answer.header?.revision ?? 0n) - (a.answer.header?.revision ?? 0n)));
+    if (highest !== undefined) return highest.endpoint;
+    const reasons = flags.endpoints.map((endpoint, index) => `${endpoint} (${messageOf(error.errors[index])})`);
+    throw new CommandFailure(`no endpoint passed a linearizable read: ${reasons.join(", ")}`);
   } finally {
     for (const { connection } of candidates) connection.close();
   }

@@ -83,7 +83,7 @@ test("a backup that exceeds the free space uses less than half of it, but one th
     16,
     `
     const { SnapshotFile } = await import("./src/client/snapshot-file.ts");
-    const create = () => SnapshotFile.create({ file: dir + "/backup", part: dir + "/part" });
+    const create = () => SnapshotFile.create({ part: dir + "/part" });
     const save = async (file, bytes) => {
       file.expectSize(bytes);
       while (file.bytes < bytes) await file.write(new Uint8Array(32_768));

@@ -8,9 +8,7 @@ import { after, before, test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
-import { eventually } from "../../support/eventually.ts";
 import { KEELSON } from "../../support/repository.ts";
-import { runKeelson } from "../../support/run-program.ts";
 
 const KEYS = 40;
 
@@ -43,18 +41,6 @@ test("snapshot save --data-dir saves all acknowledged writes offline, without ch
   const first = readFileSync(file);
   save(file);
   assert.ok(first.equals(readFileSync(file)));
-});
-
-test("snapshot save warns that the backup of a member without a leader may be outdated", async () => {
-  survivor.start();
-  const file = path.join(path.dirname(dataDir), "leaderless.db");
-  const stderr = await eventually("the backup succeeds", async () => {
-    const saved = await runKeelson(["snapshot", "save", file, `--endpoints=${survivor.clientUrl}`]);
-    assert.equal(saved.status, 0, saved.stderr);
-    return saved.stderr;
-  });
-  await survivor.kill();
-  assert.match(stderr, /warning: the member has no leader/);
 });
 
 test("--force-new-cluster keeps all acknowledged writes, accepts new writes, and applies only once", async () => {
