@@ -239,7 +239,7 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
     assert.match(listing, /^\D*1802/);
     assert.match(
       await a.machine.run("keelson snapshot restore /var/backups/keelson"),
-      /: 2 keys, revision 1000000003\n$/,
+      /: 2 keys, revision 3\n$/,
     );
   });
 

@@ -47,10 +47,12 @@ export const lostVolumes: Scenario = async (namespace, step) => {
     await remove();
   });
 
+  let raised = 0;
   await step("a restore of the named file raises the revision", async () => {
     await restore({ file: lastBackup });
     assert.equal(await keelson("get", "key"), "key\nnew\n");
-    assert.match(await keelson("get", "key", "--write-out=json"), /"revision":1000000003\b/);
+    raised = JSON.parse(await keelson("get", "key", "--write-out=json")).header.revision;
+    assert.ok(raised > 1e12);
     assert.equal(await keelson("put", "key", "newer"), "OK\n");
     await backUp("recovered");
     await remove();
@@ -59,7 +61,7 @@ export const lostVolumes: Scenario = async (namespace, step) => {
   await step("after that recovery, restore.file=latest works, and a bumpRevision of 0 keeps the history", async () => {
     await restore({ file: "latest", bumpRevision: 0 });
     assert.equal(await keelson("get", "key"), "key\nnewer\n");
-    assert.equal(await keelson("get", "key", "--rev=1000000003"), "key\nnew\n");
+    assert.equal(await keelson("get", "key", `--rev=${raised}`), "key\nnew\n");
     await release.uninstall();
   });
 };

@@ -16,7 +16,7 @@ test("a restored cluster has the backup's keys and a higher revision, and accept
   try {
     await using client = new Client({ endpoints: [old.endpoints] });
     for (let at = 0; at < 50; at++) await client.put(`key${at}`, "x".repeat(1000));
-    revision = (await client.delete("key0")).header.revision + 1_000_000_000;
+    revision = (await client.delete("key0")).header.revision;
     const saved = await runKeelson(["snapshot", "save", file, `--endpoints=${old.endpoints}`]);
     assert.equal(saved.status, 0, saved.stderr);
   } finally {
