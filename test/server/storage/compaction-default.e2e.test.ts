@@ -1,9 +1,12 @@
 // Which clusters compact under pressure without being told to, and which keep their history.
 import assert from "node:assert/strict";
-import { rmSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
+import { identityText } from "../../../src/server/identity/identity-file.ts";
+import { dataLayout, readIdentity } from "../../../src/server/identity/index.ts";
+import { checkOut, LAST_RELEASE, skipWithout } from "../../releases/releases.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { runKeelson } from "../../support/run-program.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -25,6 +28,23 @@ async function compacts(endpoints: readonly string[]): Promise<boolean> {
 test("a new cluster compacts under pressure, also after a restart", async () => {
   await using cluster = await Cluster.start({ product: "keelson", flags: [QUOTA] });
   await cluster.restart();
+  assert.equal(await compacts(cluster.clientUrls), true);
+});
+
+test("an upgrade moves the default from the identity file into the log", {
+  skip: skipWithout(LAST_RELEASE),
+}, async () => {
+  await using cluster = await Cluster.start({ product: "keelson", flags: [QUOTA], checkout: checkOut(LAST_RELEASE) });
+  const member = cluster.member(0);
+  member.checkout = undefined;
+  await cluster.restart();
+  await member.logs("cluster version 8");
+  await member.stop();
+  const file = dataLayout({ dataDir: member.dataDir, walDir: undefined }).identity;
+  const { compactsByDefault, compactsUnderPressure, ...unmarked } = readIdentity(file) ?? assert.fail(file);
+  assert.deepEqual([compactsByDefault, compactsUnderPressure], [true, true]);
+  writeFileSync(file, identityText(unmarked));
+  await cluster.startMembers();
   assert.equal(await compacts(cluster.clientUrls), true);
 });
 

@@ -47,10 +47,11 @@ test("a restored cluster has the backup's keys and a higher revision, and accept
   assert.doesNotMatch(blank.log, /is a usable peer URL/, "it keeps its connections meanwhile");
   await using client = new Client({ endpoints: cluster.clientUrls });
   assert.equal((await client.cluster.members()).length, 3);
-  assert.equal((await client.get("key1")).header.revision, revision);
+  const raised = (await client.get("key1")).header.revision;
+  assert.ok(raised > revision + 1_000_000_000);
   assert.equal(await client.getKey("key0"), undefined);
   assert.equal((await client.getKey("key49"))?.value.length, 1000);
-  assert.equal((await client.put("new", "key")).header.revision, revision + 1);
+  assert.equal((await client.put("new", "key")).header.revision, raised + 1);
   const again = await runKeelson(["snapshot", "restore", file, ...cluster.member(0).flags]);
   assert.match(again.stderr, /^keelson: --data-dir .* is in use by process \d+\n$/);
 });

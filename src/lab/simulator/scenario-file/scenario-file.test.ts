@@ -34,7 +34,11 @@ test("the obsolete fields of earlier releases are accepted and dropped", () => {
     return parseScenarioFile(JSON.stringify({ ...file, settings, decisions }), "file");
   };
   const upgrade = { at: 10, type: "upgrade", node: "a1" };
-  const old = parseWith({ leaseRevokesPerSecond: 5, keepEntries: 3 }, { version: 2, knowsVersions: true, writesHistoryId: true }, [upgrade]);
+  const old = parseWith(
+    { leaseRevokesPerSecond: 5, keepEntries: 3 },
+    { version: 2, knowsVersions: true, writesHistoryId: true },
+    [upgrade],
+  );
   assert.deepEqual(old, parseWith({ keepEntries: 3 }, {}, []));
   assert.throws(() => parseWith({ keepEntry: 3 }, {}, []), /settings\.database\.limits: .*keepEntry/);
 });
