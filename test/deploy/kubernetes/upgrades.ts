@@ -29,7 +29,7 @@ export const upgrades: Scenario = async (namespace, step) => {
     secret = await get(`secret/${NAME}-peers`, ".data");
     await release.apply("upgrade", { peers: { existingSecret: `${NAME}-peers` } });
     await eventually("the first pod says why", async () =>
-      (await namespace.kubectl("logs", `${NAME}-2`)).includes("run 0.7.1 on all members"),
+      (await namespace.kubectl("logs", `${NAME}-2`)).includes("run 0.8.0 on all members"),
     );
     assert.deepEqual(release.pods.map(isReady), [true, true, false]);
     const before = witness.acknowledged.length;
