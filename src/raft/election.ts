@@ -1,5 +1,6 @@
 // Leader election on the candidate's side (§5.2), with PreVote (dissertation §9.6). This file also implements leader
 // stickiness (§6): a node that has recently heard from a leader "protects" that leader by not voting for other nodes.
+import { maySupportLog } from "./known-commit.ts";
 import { isVoter, members } from "./membership.ts";
 import { countVotes } from "./quorum.ts";
 import { type Raft, resetElectionTimer, send, sendAfterPersist } from "./raft.ts";
@@ -11,8 +12,7 @@ import { missingPreVotes } from "./unanimous-start.ts";
 export function startElection(raft: Raft, start: ElectionStart): void {
   raft.voting.electionStart = start;
   if (start === "transfer") {
-    becomeCandidate(raft);
-    askForVotes(raft);
+    standAsCandidate(raft);
     return;
   }
   becomePreCandidate(raft);
@@ -45,9 +45,16 @@ export function recordVote(raft: Raft, { from, granted }: { from: string; grante
   else if (node.role === "candidate") becomeLeader(raft);
   else if (missingPreVotes(raft).length === 0) {
     // The pre-election is won. Shortly after startup, that may take the pre-vote of every voter (unanimous-start.ts).
-    becomeCandidate(raft);
-    askForVotes(raft);
+    standAsCandidate(raft);
   }
+}
+
+/** Starts a new term, and requests votes, unless this node knows that its log lacks a committed entry. */
+function standAsCandidate(raft: Raft): void {
+  const { log } = raft.stateMachine;
+  if (!maySupportLog(raft, { index: log.lastIndex, term: log.lastTerm })) return;
+  becomeCandidate(raft);
+  askForVotes(raft);
 }
 
 /**

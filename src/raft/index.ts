@@ -13,6 +13,7 @@ export {
 export type { Entry, EntryPayload, HardState, LogIndex, NodeId, Snapshot, Term } from "./entry.ts";
 export { entryBytes } from "./entry.ts";
 export type { ProposeResult, Refusal, RequestResult } from "./handlers/client-messages.ts";
+export type { KnownCommit } from "./known-commit.ts";
 export type { SliceBounds } from "./log.ts";
 export type { LogArchive } from "./log-archive.ts";
 export {

@@ -48,7 +48,6 @@ export function noteFault(
 ): void {
   if (progress.fault !== fault) warn(raft, `member ${id} ${warnings[fault]}`);
   progress.fault = fault;
-  // A probe at the end of the log has no entries to carry, so it is a plain heartbeat.
   becomeProbe(progress, raft.stateMachine.log.lastIndex + 1);
 }
 

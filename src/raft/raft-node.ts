@@ -17,6 +17,7 @@ import {
   type RequestResult,
 } from "./handlers/client-messages.ts";
 import { checkInvariants, type Observed, observe } from "./invariants.ts";
+import { type KnownCommit, missingCommit, noteCommit } from "./known-commit.ts";
 import { noteDeath } from "./leader-death.ts";
 import type { SliceBounds } from "./log.ts";
 import type { LogArchive } from "./log-archive.ts";
@@ -166,6 +167,11 @@ export class RaftNode {
    */
   setReluctant(isReluctant: boolean): void {
     this.#raft.node.isReluctant = isReluctant;
+  }
+
+  /** Restores a `missingCommit` that was saved before a restart. Call it before any other input. */
+  noteCommit(commit: KnownCommit): void {
+    noteCommit(this.#raft, commit);
   }
 
   /**
@@ -326,6 +332,14 @@ export class RaftNode {
    */
   get hasForked(): boolean {
     return this.#raft.node.hasForked;
+  }
+  /**
+   * A committed entry that this node's log is known to lack. Until the log has it, the node does not campaign, and votes
+   * only for a log that has it. To keep that protection after a rollback of the disk and a further restart, save the
+   * value, and pass it to `noteCommit`.
+   */
+  get missingCommit(): KnownCommit | undefined {
+    return missingCommit(this.#raft);
   }
   get firstIndex(): LogIndex {
     return this.#raft.stateMachine.log.firstIndex;

@@ -112,6 +112,7 @@ export function createRaft(options: NodeOptions, initial: InitialState, now: num
       heldPreVote: undefined,
       electionStart: "pre-vote",
       durableTerm: currentTerm,
+      knownCommit: undefined,
     },
     stateMachine: {
       log,

@@ -36,9 +36,10 @@ export function sendAppend(raft: Raft, id: NodeId, { replyWanted }: { replyWante
   const progress = leader?.progress.get(id);
   assert(leader !== undefined && progress !== undefined, "the leader tracks the recipient's progress");
   const { log } = stateMachine;
-  // A follower with a lost or diverged log must get only heartbeats. Probing at the end of the log ensures that: there
-  // are no entries to send, and that position never needs a snapshot.
-  if (progress.fault !== undefined) progress.nextIndex = log.lastIndex + 1;
+  // A follower with a lost or diverged log must get only heartbeats, at a position that never needs a snapshot. The
+  // commit index tells a follower that has lost its log the term of the entry that it lacks (known-commit.ts).
+  if (progress.fault === "lost-log") progress.nextIndex = Math.max(stateMachine.commitIndex, progress.matchIndex) + 1;
+  if (progress.fault === "other-log") progress.nextIndex = log.lastIndex + 1;
   const prevLogIndex = progress.nextIndex - 1;
   const prevLogTerm = knownTermAt(raft, prevLogIndex);
   // Continue a snapshot transfer, or start one if the previous entry has been compacted, so that its term is unknown.
@@ -169,6 +170,7 @@ function sendWhatFits(raft: Raft, id: NodeId): void {
  * follower.
  */
 function mayCarryEntries(raft: Raft, progress: Progress): boolean {
+  if (progress.fault !== undefined) return false;
   if (usesStreamTransport(raft.config) && progress.state === "probe") return false;
   return progress.responsive && !progress.inflights.isFull(raft.config);
 }

@@ -4,6 +4,7 @@ import { lastPossibleAgreement } from "../archive.ts";
 import { advanceCommit, commitTo } from "../commit.ts";
 import { followLeader } from "../election.ts";
 import type { Entry, LogIndex } from "../entry.ts";
+import { commitShownBy, noteCommit } from "../known-commit.ts";
 import { noteAnswered } from "../link-quality.ts";
 import { contradictsCommitted, faultShownBy, noteFault, noteFork } from "../member-fault.ts";
 import type { AppendEntries, AppendEntriesResponse, InstallSnapshot } from "../messages.ts";
@@ -28,6 +29,7 @@ export function handleAppendEntries(raft: Raft, message: AppendEntries): void {
   // even if the entry at prevLogIndex has been compacted.
   const logsMatch = message.prevLogIndex < commitIndex || log.termAt(message.prevLogIndex) === message.prevLogTerm;
   if (!logsMatch) {
+    noteCommit(raft, commitShownBy(raft, message));
     reject(raft, message);
     return;
   }
@@ -142,8 +144,8 @@ function retryEarlier(raft: Raft, progress: Progress, message: AppendEntriesResp
   if (progress.state === "snapshot") return;
   const isAlreadyAcknowledged = rejectedIndex <= progress.matchIndex;
   if (isAlreadyAcknowledged) return;
-  // Only the response to the current probe counts. A follower that is marked as faulty is exempt: it is probed at the
-  // end of the leader's log, which may have grown before its response arrives.
+  // Only the response to the current probe counts. A follower that is marked as faulty is exempt: the position of its
+  // probes may have advanced before its response arrives.
   const answersOlderProbe = progress.state === "probe" && rejectedIndex !== progress.nextIndex - 1;
   if (answersOlderProbe && progress.fault === undefined) return;
   // The follower rejects every append after a lost one. On a stream transport such as TCP, those rejections can keep

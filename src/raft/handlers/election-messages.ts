@@ -1,5 +1,6 @@
 // Handlers for PreVote, RequestVote, their responses, and TimeoutNow (§5.2, §5.4.1, §6; dissertation §3.10, §9.6).
 import { protectsLeader, recordVote, startElection } from "../election.ts";
+import { maySupportLog } from "../known-commit.ts";
 import type { PreVote, PreVoteResponse, RequestVote, RequestVoteResponse, TimeoutNow } from "../messages.ts";
 import { isPromotable, type Raft, resetElectionTimer, sendAfterPersist } from "../raft.ts";
 
@@ -63,5 +64,6 @@ export function handleTimeoutNow(raft: Raft, message: TimeoutNow): void {
 }
 
 function isLogUpToDate(raft: Raft, message: PreVote | RequestVote): boolean {
-  return raft.stateMachine.log.isUpToDate({ index: message.lastLogIndex, term: message.lastLogTerm });
+  const last = { index: message.lastLogIndex, term: message.lastLogTerm };
+  return raft.stateMachine.log.isUpToDate(last) && maySupportLog(raft, last);
 }

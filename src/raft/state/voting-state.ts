@@ -1,5 +1,6 @@
 // The part of a replica's state (raft.ts) that holds the current term and its election.
 import type { NodeId, Term } from "../entry.ts";
+import type { KnownCommit } from "../known-commit.ts";
 import type { PreVote } from "../messages.ts";
 
 /** How an election begins: with a pre-election, or immediately because the leader transfers leadership. */
@@ -26,4 +27,6 @@ export interface VotingState {
   electionStart: ElectionStart;
   /** The latest term that has been persisted. A candidate counts its own vote only once this equals currentTerm. */
   durableTerm: Term;
+  /** The latest commit that a leader has shown while this log did not match. No shorter log gets this node's vote. */
+  knownCommit: KnownCommit | undefined;
 }
