@@ -18,6 +18,7 @@ test("at startup, a removal overrides --force-new-cluster, which overrides a cor
   assert.equal(startModeOf(unfit, forcing), "forcing");
   assert.equal(startModeOf(unfit, AUTO), "unfit");
   assert.equal(startModeOf(unfit, { ...AUTO, initialClusterState: "existing" }), "restart");
+  assert.equal(startModeOf({ ...SOUND, unfit: "rolled-back" }, { ...AUTO, initialClusterState: "existing" }), "unfit");
   for (const initialClusterState of ["auto", "existing"] as const)
     assert.equal(startModeOf({ ...unfit, forked: true }, { ...AUTO, initialClusterState }), "forked");
   assert.equal(startModeOf({ ...SOUND, forked: true }, forcing), "forcing");

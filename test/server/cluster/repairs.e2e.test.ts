@@ -99,11 +99,20 @@ describe("automatic member repair", { concurrency: 2 }, () => {
     assert.deepEqual(setAside(only), []);
   });
 
-  test("starting without auto warns that it overrides the rolled-back flag in the identity file", async () => {
+  test("starting without auto overrides the corrupt flag in the identity file, but not the rolled-back flag", async () => {
     await using cluster = await Cluster.start({ product: "keelson" });
     const member = cluster.member(0);
-    await member.stop();
-    MemberRecord.open(path.join(member.dataDir, "member", "identity.json"))?.foundUnfit("rolled-back");
+    const restartAs = async (unfitness: "corrupt" | "rolled-back"): Promise<void> => {
+      await member.stop();
+      MemberRecord.open(path.join(member.dataDir, "member", "identity.json"))?.foundUnfit(unfitness);
+      member.start();
+    };
+    await restartAs("corrupt");
+    await member.logs(/overrides a safety flag in identity\.json: a CORRUPT alarm/);
+    await restartAs("rolled-back");
+    assert.equal(await member.ended(), 2);
+    assert.match(member.log, /its disk was rolled back: .+ keelson member remove .+ --force-new-cluster/);
+    member.addFlags("--force-new-cluster");
     await cluster.startMembers();
     await member.logs(/overrides a safety flag in identity\.json: the log lacks entries/);
   });
