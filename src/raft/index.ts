@@ -13,7 +13,6 @@ export {
 export type { Entry, EntryPayload, HardState, LogIndex, NodeId, Snapshot, Term } from "./entry.ts";
 export { entryBytes } from "./entry.ts";
 export type { ProposeResult, Refusal, RequestResult } from "./handlers/client-messages.ts";
-export type { KnownCommit } from "./known-commit.ts";
 export type { SliceBounds } from "./log.ts";
 export type { LogArchive } from "./log-archive.ts";
 export {
@@ -34,4 +33,5 @@ export { completeQuorum, countVotes, isQuorum, majorityOf, quorumValue, type Vot
 export { RaftNode } from "./raft-node.ts";
 export { type DurabilityPromise, durabilityPromisedBy, type ReadState, type Ready } from "./ready.ts";
 export type { Role } from "./state/node-state.ts";
+export type { KnownCommit } from "./state/voting-state.ts";
 export type { FollowerPosition, ProgressStatus, RaftStatus } from "./status.ts";

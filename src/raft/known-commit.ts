@@ -10,12 +10,7 @@ import type { LogIndex, Term } from "./entry.ts";
 import { warn } from "./logger.ts";
 import type { AppendEntries } from "./messages.ts";
 import type { Raft } from "./raft.ts";
-
-/** The index of a committed entry. `term` is that entry's term, or a lower one if the leader has not revealed it. */
-export interface KnownCommit {
-  readonly index: LogIndex;
-  readonly term: Term;
-}
+import type { KnownCommit } from "./state/voting-state.ts";
 
 /** Returns what an append proves to be committed. */
 export function commitShownBy({ stateMachine }: Raft, message: AppendEntries): KnownCommit {

@@ -17,7 +17,7 @@ import {
   type RequestResult,
 } from "./handlers/client-messages.ts";
 import { checkInvariants, type Observed, observe } from "./invariants.ts";
-import { type KnownCommit, missingCommit, noteCommit } from "./known-commit.ts";
+import { missingCommit, noteCommit } from "./known-commit.ts";
 import { noteDeath } from "./leader-death.ts";
 import type { SliceBounds } from "./log.ts";
 import type { LogArchive } from "./log-archive.ts";
@@ -31,6 +31,7 @@ import type { ReadState, Ready } from "./ready.ts";
 import { receive } from "./receive.ts";
 import { replicate } from "./replication.ts";
 import type { Role } from "./state/node-state.ts";
+import type { KnownCommit } from "./state/voting-state.ts";
 import { type FollowerPosition, followerPositionsOf, type RaftStatus, statusOf } from "./status.ts";
 import { handleTick, reluctanceTicks } from "./timers.ts";
 import { sendTimeoutNowIfCaughtUp, stepDown } from "./transfer.ts";

@@ -1,10 +1,15 @@
 // The part of a replica's state (raft.ts) that holds the current term and its election.
-import type { NodeId, Term } from "../entry.ts";
-import type { KnownCommit } from "../known-commit.ts";
+import type { LogIndex, NodeId, Term } from "../entry.ts";
 import type { PreVote } from "../messages.ts";
 
 /** How an election begins: with a pre-election, or immediately because the leader transfers leadership. */
 export type ElectionStart = "pre-vote" | "transfer";
+
+/** The index of a committed entry. `term` is that entry's term, or a lower one if the leader has not revealed it. */
+export interface KnownCommit {
+  readonly index: LogIndex;
+  readonly term: Term;
+}
 
 export interface VotingState {
   /** The latest term seen. It only grows, and is persisted before any response that carries it (Figure 2). */
