@@ -8,6 +8,7 @@ const member = (id: bigint, name: string) => ({ id, ...peer(name), clientUrls: [
 const empty = (id: bigint, seen: readonly bigint[] = [1n, 2n, 4n]): PeerReport => ({ type: "empty", id, seen });
 const cluster = (members: IdentifiedReport["members"], more: Partial<IdentifiedReport> = {}): PeerReport => ({
   ...{ type: "member", clusterId: 1n ^ 2n ^ 4n, members, voters: [], isLeader: true, servesJoin: true },
+  ...{ hasLeader: true, appliedIndex: 0 },
   ...more,
 });
 const [a, b, c] = [member(1n, "a"), member(2n, "b"), member(4n, "c")];

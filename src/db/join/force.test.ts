@@ -9,15 +9,16 @@ function living(...reports: readonly Partial<IdentifiedReport>[]): number {
   const answers = reports.map((more) => ({
     peer: { name: "", peerUrls: [] },
     isSeed: true,
-    report: { ...base, ...more },
+    report: { ...base, hasLeader: false, appliedIndex: 0, ...more },
   }));
   return livingPeers({ clusterId: 7n, memberId: 1n, voters: [1n, 2n, 3n] }, answers).length;
 }
 
 test("--force-new-cluster is rejected if the cluster has a leader, or a quorum without this member", () => {
   assert.equal(living({ memberId: 2n, hasLeader: true }), 1);
-  assert.equal(living({ memberId: 2n, isLeader: true, epoch: 5n }), 1);
+  assert.equal(living({ memberId: 2n, hasLeader: true, epoch: 5n }), 1);
   assert.equal(living({ memberId: 2n }, { memberId: 3n }), 2);
+  assert.equal(living({ memberId: 2n }, { memberId: 3n, lacksEntries: true }), 0);
   assert.equal(living({ memberId: 2n }, { memberId: 2n }, { memberId: 1n }), 0);
-  assert.equal(living({ memberId: 2n, isLeader: true, clusterId: 8n }), 0);
+  assert.equal(living({ memberId: 2n, hasLeader: true, clusterId: 8n }), 0);
 });

@@ -1,7 +1,7 @@
 // The safety check for --force-new-cluster, which is only meant for a cluster that has lost its majority.
 import type { MemberId } from "../../base/index.ts";
 import type { Peer } from "./peer.ts";
-import { hasLeader, majorityOf, membersAmong, type PeerAnswer } from "./reports.ts";
+import { majorityOf, membersAmong, type PeerAnswer } from "./reports.ts";
 
 /** The member that was started with --force-new-cluster. */
 interface Forced {
@@ -13,17 +13,17 @@ interface Forced {
 
 /**
  * Returns the peers that prove that the cluster is still alive, or an empty list. These are the peers that have a
- * leader or, failing that, a majority of running voters, which is about to elect one. Peers of any epoch (epoch.ts)
- * count, because a member that was forced earlier has taken over the cluster.
+ * leader or, failing that, a majority of running voters that is about to elect one, which rolled-back voters are not.
+ * Peers of any epoch (epoch.ts) count, because a member that was forced earlier has taken over the cluster.
  */
 export function livingPeers({ clusterId, memberId, voters }: Forced, answers: readonly PeerAnswer[]): readonly Peer[] {
   const sameCluster = membersAmong(answers).filter(({ report }) => report.clusterId === clusterId);
-  const withLeader = sameCluster.filter(({ report }) => hasLeader(report));
+  const withLeader = sameCluster.filter(({ report }) => report.hasLeader);
   if (withLeader.length > 0) return withLeader.map(({ peer }) => peer);
   const running: Peer[] = [];
   for (const id of voters) {
     if (id === memberId) continue;
-    const answer = sameCluster.find(({ report }) => report.memberId === id);
+    const answer = sameCluster.find(({ report }) => report.memberId === id && !report.lacksEntries);
     if (answer !== undefined) running.push(answer.peer);
   }
   return running.length >= majorityOf(voters) ? running : [];

@@ -19,6 +19,8 @@ const member = (more: Partial<IdentifiedReport>): PeerReport => ({
   members: [],
   voters: [],
   isLeader: false,
+  hasLeader: false,
+  appliedIndex: 0,
   servesJoin: true,
   ...more,
 });

@@ -35,10 +35,10 @@ export function decideMove(self: MovedReport, answers: readonly PeerAnswer[]): R
   if (peerInNewEpoch !== undefined)
     return { type: "resume", epoch: peerInNewEpoch.epoch, relocation: peerInNewEpoch.relocation };
 
-  // A peer's membership counts only if it is newer than ours. Earlier releases report no index, and are trusted.
+  // A peer's membership counts only if it is newer than ours.
   const unmoved = members.filter((report) => isSameEpoch(report, self));
   const isRecorded = unmoved.some((report) => {
-    const isAhead = report.appliedIndex === undefined || report.appliedIndex > self.commitIndex;
+    const isAhead = report.appliedIndex > self.commitIndex;
     const listsNewUrl = report.members.some((member) => member.id === id && sharesUrl(member, { peerUrls: newUrls }));
     return isAhead && listsNewUrl;
   });
@@ -66,7 +66,7 @@ function decideNewEpoch(
   // The most up-to-date log among the moved members determines the voters.
   const { voters, lastIndex } = moved.reduce((newest, report) => (isNewer(report, newest) ? report : newest));
   // The moved directories are stale copies if the old epoch still has a leader, or has applied entries that they lack.
-  const isOutdated = unmoved.some(({ isLeader, appliedIndex = 0 }) => isLeader || appliedIndex > lastIndex);
+  const isOutdated = unmoved.some(({ isLeader, appliedIndex }) => isLeader || appliedIndex > lastIndex);
   if (isOutdated) return undefined;
   const haveAllVotersMoved = voters.length > 0 && voters.every((voter) => ids.has(voter));
   if (!haveAllVotersMoved) return undefined;

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Newcomer } from "./newcomer.ts";
 
+const LEADS = { isLeader: true, hasLeader: true, servesJoin: true, appliedIndex: 0 };
+
 test("a joining member ignores a cluster that moved away from an initial member's URL, as it may be a copy", () => {
   const seed = { name: "a", peerUrls: ["http://a:2380"] };
   const moved = { name: "a", peerUrls: ["http://copy:2380"] };
@@ -29,7 +31,7 @@ test("a cluster that was announced without a name is forgotten if it lists the U
     const newcomer = new Newcomer(self, 0);
     newcomer.announced({ ...leader, to });
     const members = [{ id: 9n, name, peerUrls: self.peerUrls, clientUrls: [], isLearner: false }];
-    const report = { type: "member", clusterId: 7n, members, voters: [], isLeader: true, servesJoin: true } as const;
+    const report = { type: "member", clusterId: 7n, members, voters: [], ...LEADS } as const;
     newcomer.decide(new Map(newcomer.peers.map((peer) => [peer, report])), 0);
     return newcomer.peers;
   };
@@ -42,7 +44,7 @@ test("a cluster that was announced without a name is forgotten if it lists the U
 test("a learner that has left, and has restarted since, still asks to join as a learner", () => {
   const leader = { name: "a", peerUrls: ["http://a"] };
   const self = { id: undefined, name: "l", peerUrls: ["http://l"], seeds: [leader], wasLearner: true };
-  const report = { type: "member", clusterId: 7n, members: [], voters: [], isLeader: true, servesJoin: true } as const;
+  const report = { type: "member", clusterId: 7n, members: [], voters: [], ...LEADS } as const;
   const decision = new Newcomer(self, 0).decide(new Map([[leader, report]]), 0);
   assert.equal(decision.type === "join" && decision.request.isLearner, true);
 });

@@ -49,14 +49,12 @@ interface NewcomerOptions extends Peer {
   readonly wasLearner?: boolean | undefined;
 }
 
-/** A member's notice to a silent peer. Earlier releases leave out the optional fields. */
+/** A member's notice to a silent peer. */
 export interface Announcement extends Peer {
   /** The name under which the sender knows the recipient, if it knows one. */
   readonly to?: string | undefined;
   /** The sender's --initial-cluster-token and, in a restored cluster, the token of the restore. */
   readonly tokens?: readonly string[] | undefined;
-  /** The sender's cluster id, as used in the peer protocol. */
-  readonly peerClusterId?: bigint | undefined;
   /** The peer URLs that the sender's cluster has moved away from, and that none of its members uses now. */
   readonly leftUrls?: readonly string[] | undefined;
   /** Lets a recipient that already has a cluster find out whether it has split from the sender's. */

@@ -15,7 +15,7 @@ export interface EmptyReport {
   readonly seen: readonly MemberId[];
 }
 
-/** The report of a cluster member. Earlier releases leave out the optional fields. */
+/** The report of a cluster member. */
 export interface IdentifiedReport extends ClusterEpoch {
   readonly type: "member";
   readonly memberId?: MemberId | undefined;
@@ -27,10 +27,10 @@ export interface IdentifiedReport extends ClusterEpoch {
   /** Whether the peer handles join requests, which requires --initial-cluster-state=auto. */
   readonly servesJoin: boolean;
   /** Whether the peer is the leader, or is connected to it. */
-  readonly hasLeader?: boolean | undefined;
-  /** The number of voters that the peer is connected to, including itself. */
-  readonly runningVoters?: number | undefined;
-  readonly appliedIndex?: number | undefined;
+  readonly hasLeader: boolean;
+  /** Whether the peer is a voter that knows that it lacks committed entries, as it does after a rollback. */
+  readonly lacksEntries?: boolean | undefined;
+  readonly appliedIndex: number;
   /** The members that a CORRUPT alarm names. */
   readonly corrupt?: readonly MemberId[] | undefined;
   /**
@@ -92,11 +92,6 @@ export interface MemberAnswer {
 /** Selects the responses of peers that are active members of a cluster. */
 export function membersAmong(answers: readonly PeerAnswer[]): readonly MemberAnswer[] {
   return answers.flatMap(({ peer, report }) => (report?.type === "member" ? [{ peer, report }] : []));
-}
-
-/** Whether the peer is the leader, or is connected to it. Earlier releases report only `isLeader`. */
-export function hasLeader(report: IdentifiedReport): boolean {
-  return report.isLeader || report.hasLeader === true;
 }
 
 export function majorityOf(voters: readonly MemberId[]): number {

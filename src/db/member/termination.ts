@@ -10,7 +10,8 @@ import type { EventLog, LogEvent } from "./ports.ts";
 
 /**
  * Why a member must shut down. "unfit" means that its data is corrupt, rolled back, or diverged from the leader's log.
- * This is recorded on disk, and handled at the next startup (see db/join/start-mode.ts).
+ * This is recorded on disk, and handled at the next startup (see db/join/start-mode.ts). It also stands for
+ * data whose cluster has a successor, which is not recorded, because the next startup finds that out again.
  */
 export type ExitReason = "removed" | "unfit" | "failed";
 

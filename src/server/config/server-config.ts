@@ -45,6 +45,8 @@ export interface ServerConfig extends Omit<MemberConfig, "memory" | "replicaLimi
   readonly movedAsideMax?: number | undefined;
   readonly forceNewCluster: boolean;
   readonly forceDespiteLeader?: boolean;
+  /** Whether the member starts although a recovery has replaced its cluster (db/join/split.ts). */
+  readonly startDespiteSuccessor?: boolean;
   readonly txnOperationsMax: number;
   /** Per connection. */
   readonly concurrentStreamsMax: number;
@@ -170,6 +172,7 @@ function configOf(values: FlagValues, gathered: GatheredSettings): ServerConfig 
     movedAsideMax: values["max-moved-aside"] < 0 ? undefined : values["max-moved-aside"],
     forceNewCluster: values["force-new-cluster"],
     forceDespiteLeader: values["force-new-cluster-despite-leader"],
+    startDespiteSuccessor: values["start-despite-successor"],
     strictReconfigCheck: values["strict-reconfig-check"],
     learnersMax: values["max-learners"],
     corruptCheckMs: values["corrupt-check-time"],

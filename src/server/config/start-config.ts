@@ -17,6 +17,7 @@ export type StartConfig = Pick<
   | "isTokenExplicit"
   | "forceNewCluster"
   | "forceDespiteLeader"
+  | "startDespiteSuccessor"
   | "asksIfNew"
 > &
   Pick<MemberConfig, "replicaLimits">;

@@ -8,6 +8,7 @@ export {
   type ClusterOrigin,
   clusterOriginOf,
   DamagedIdentityError,
+  forcedFromOf,
   identityText,
   type MemberIdentity,
   readIdentity,

@@ -9,7 +9,10 @@
 //   foundOriginal                                                      isCopy
 //   moved                moveId
 //   resumed              peerUrls; epoch, relocation, isRelocating     moveId, isCopy
-//   beganForcing         forcing, epoch; relocation, isRelocating      isCopy, unfit, forked
+//   beganForcing         forcing, epoch, forcedFrom; relocation,       isCopy, unfit, forked, isEstablished
+//                        isRelocating
+//   forcedDespiteLeader  isEstablished                                 forcedFrom
+//   established          isEstablished
 //   startedWithoutForce                                                forced
 //   relocationRecorded                                                 isRelocating
 //   foundUnfit           unfit
@@ -21,10 +24,10 @@
 import path from "node:path";
 import { assert } from "../../base/index.ts";
 import { type FileSystem, NODE_FILES } from "../../db/adapters/files/index.ts";
-import type { Relocation, Resumption, Unfitness } from "../../db/join/index.ts";
+import { peerClusterId, type Relocation, type Resumption, type Unfitness } from "../../db/join/index.ts";
 import { DirectoryChangedError } from "./directory-watch.ts";
 import { writeDurably } from "./durable-file.ts";
-import { identityText, type MemberIdentity, readIdentity } from "./identity-file.ts";
+import { forcedFromOf, identityText, type MemberIdentity, readIdentity } from "./identity-file.ts";
 
 /**
  * The invariants, keyed by description. A file from an earlier release may already violate one, so a transition only
@@ -42,6 +45,8 @@ const INVARIANTS: Readonly<Record<string, (identity: MemberIdentity) => boolean>
     forked,
   }) => logCreated || (moveId ?? unfit ?? forked) === undefined,
 };
+
+const FORCED_FROM_MAX = 16;
 
 const NO_VOTING_BLOCKERS = { isCopy: undefined, unfit: undefined, forked: undefined };
 
@@ -145,8 +150,20 @@ export class MemberRecord {
   beganForcing(epoch: bigint, relocation: Relocation | undefined): readonly VotingBlocker[] {
     assert(!this.#identity.forcing, "--force-new-cluster must choose its epoch only once");
     const blockers = votingBlockersOf(this.#identity);
-    this.#write({ epoch, forcing: true, relocation, isRelocating: relocation && true, ...NO_VOTING_BLOCKERS });
+    const forcedFrom = [...forcedFromOf(this.#identity), peerClusterId(this.#identity)].slice(-FORCED_FROM_MAX);
+    const newEpoch = { epoch, forcedFrom, relocation, isRelocating: relocation && (true as const) };
+    this.#write({ ...newEpoch, forcing: true, isEstablished: undefined, ...NO_VOTING_BLOCKERS });
     return blockers;
+  }
+
+  /** Records that the forced cluster is meant to run beside the old one: it neither yields to it, nor replaces it. */
+  forcedDespiteLeader(): void {
+    this.#write({ isEstablished: true, forcedFrom: [] });
+  }
+
+  /** Records that the restored or forced cluster has replaced the one that it stems from. */
+  established(): void {
+    this.#write({ isEstablished: true });
   }
 
   /** Records a startup without --force-new-cluster that did not open the log, so that the flag can apply again. */

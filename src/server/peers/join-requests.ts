@@ -43,12 +43,15 @@ const claimSchema = z.object({
   hasLeader: z.boolean(),
   listsRecipient: z.boolean().optional(),
   recipientId: decimalId.optional(),
+  runningVoters: z.int().optional(),
+  quorum: z.int().positive().optional(),
+  lacksEntries: z.boolean().optional(),
+  isEstablished: z.boolean().optional(),
 });
 const announcementSchema = peerSchema.extend({
   to: z.string().optional(),
   leftUrls: z.array(z.string()).optional(),
   tokens: z.array(z.string()).optional(),
-  peerClusterId: decimalId.optional(),
   claim: claimSchema.optional(),
 });
 const noticeSchema = z.object({

@@ -1,8 +1,10 @@
-// The report that a member gives about itself in response to GET /members on its peer port.
+// The reports that a member gives about itself in response to GET /members and GET /process on its peer port.
+import { type Predecessors, peerClusterId } from "../../db/join/index.ts";
 import type { PeerListener } from "../../db/member/index.ts";
 import { memberIdOf, RESTORED } from "../../db/replica/index.ts";
-import { clusterOriginOf } from "../identity/index.ts";
+import { clusterOriginOf, forcedFromOf } from "../identity/index.ts";
 import { type LocalMember, type StartupPhase, withRelocatedUrls } from "./local-member.ts";
+import type { RemoteProcess } from "./process-request.ts";
 import type { RemoteMember } from "./remote-cluster.ts";
 
 /** Returns the member's report, or undefined if it has nothing reliable to say yet, or has stopped. */
@@ -19,6 +21,26 @@ export function reportOf(self: LocalMember): RemoteMember | undefined {
     case "stopped":
       return undefined;
   }
+}
+
+/** Describes this process. Unlike `reportOf`, this works while the member is starting. */
+export function processReportOf(self: LocalMember): RemoteProcess {
+  const { identity, phase, listener, recorded, processId } = self;
+  return {
+    processId,
+    peerClusterId: peerClusterId(identity),
+    memberId: identity.memberId,
+    historyId: (listener?.replica ?? recorded)?.historyId,
+    isBlank: "isBlank" in phase && phase.isBlank,
+    hasLeader: hasCurrentLeader(self),
+    predecessors: predecessorsOf(self),
+  };
+}
+
+function predecessorsOf({ identity, splitWatch }: LocalMember): Predecessors | undefined {
+  if (identity.forked || splitWatch.mustNotServe || !splitWatch.checkEstablished()) return undefined;
+  const { restoredFrom, restoredHistory } = identity;
+  return { restoredFrom, restoredHistory, forcedFrom: forcedFromOf(identity) };
 }
 
 function startupReport(phase: StartupPhase): RemoteMember | undefined {
@@ -51,7 +73,8 @@ function runningReport(self: LocalMember, { replica }: PeerListener): RemoteMemb
     voters: replica.voters(),
     servesJoin: self.isAuto,
     hasLeader: hasCurrentLeader(self),
-    runningVoters: runningVoters(self),
+    runningVoters: replica.voters().filter(self.isConnected).length,
+    lacksEntries: lacksEntries(self),
     appliedIndex: replica.appliedIndex,
     tokens: tokensOf(self),
   };
@@ -74,9 +97,9 @@ function reachesLeader({ listener, isConnected }: LocalMember): boolean {
   return leader !== undefined && isConnected(memberIdOf(leader));
 }
 
-/** Counts the voters that the member is connected to, including itself. */
-export function runningVoters({ listener, isConnected }: LocalMember): number {
-  return listener?.replica.voters().filter(isConnected).length ?? 0;
+/** Whether the member is a voter that knows that its log lacks committed entries, so that it cannot form a majority. */
+export function lacksEntries({ listener, identity }: LocalMember): boolean {
+  return listener?.lacksEntries() === true && listener.replica.voters().includes(identity.memberId);
 }
 
 /**

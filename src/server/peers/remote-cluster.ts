@@ -13,24 +13,23 @@ export const MEMBERS_PATH = "/members";
 export interface RemoteMember extends ClusterOrigin {
   readonly clusterId: bigint;
   readonly members: readonly ClusterMember[];
-  /** Members of the first release report neither `memberId` nor `isBlank`. */
+  /** Absent if `moved` is present. */
   readonly memberId?: bigint | undefined;
   /** Whether the member is blank: it has cast no vote, and has no log entry. */
-  readonly isBlank?: boolean | undefined;
-  /** See db/replica/cluster/history.ts. */
+  readonly isBlank: boolean;
+  /** Only a running member reports this field and those up to `corrupt`. See IdentifiedReport. */
   readonly historyId?: bigint | undefined;
   /** Hashes of its data, to compare with those of other members. */
   readonly hashes?: readonly StateHash[] | undefined;
-  /** These three are absent before cluster version 4. See IdentifiedReport. */
   readonly voters?: readonly bigint[] | undefined;
   readonly isLeader?: boolean | undefined;
   readonly servesJoin?: boolean | undefined;
-  /** These four are absent before release 0.3. See IdentifiedReport. */
   readonly hasLeader?: boolean | undefined;
+  /** The number of voters that the member is connected to. Release 0.8.0 compares two clusters by it. */
   readonly runningVoters?: number | undefined;
+  readonly lacksEntries?: boolean | undefined;
   readonly appliedIndex?: number | undefined;
   readonly tokens?: readonly string[] | undefined;
-  /** Absent before release 0.4. See IdentifiedReport. */
   readonly corrupt?: readonly bigint[] | undefined;
   /** Present if the member's peer URLs have changed, and it is not participating in its cluster. */
   readonly moved?: Omit<MovedReport, "type" | "clusterId" | "epoch"> | undefined;
@@ -62,17 +61,18 @@ const schema = z.object({
   restoredFrom: decimalId.optional(),
   historyId: decimalId.optional(),
   epoch: decimalId.optional(),
+  forcedFrom: z.array(decimalId).optional(),
   relocation: z.array(mover).optional(),
   compactsUnderPressure: z.literal(true).optional(),
   compactsByDefault: z.literal(true).optional(),
   memberId: decimalId.optional(),
-  isBlank: z.boolean().optional(),
+  isBlank: z.boolean(),
   hashes: z.array(z.object({ index: z.int(), hash: z.int() })).optional(),
   voters: z.array(decimalId).optional(),
   isLeader: z.boolean().optional(),
   servesJoin: z.boolean().optional(),
   hasLeader: z.boolean().optional(),
-  runningVoters: z.int().optional(),
+  lacksEntries: z.boolean().optional(),
   appliedIndex: z.int().optional(),
   tokens: z.array(z.string()).optional(),
   moved: z
@@ -91,7 +91,8 @@ export function toPeerReport(remote: RemoteMember | undefined): PeerReport | und
   if (seen !== undefined && memberId !== undefined) return { type: "empty", id: memberId, seen };
   if (remote.hasForked && memberId !== undefined) return { type: "forked", clusterId, epoch, memberId };
   if (moved !== undefined) return { ...moved, type: "moved", clusterId, epoch };
-  return { ...remote, type: "member", voters, isLeader, servesJoin };
+  const { appliedIndex = 0, hasLeader = false } = remote;
+  return { ...remote, type: "member", voters, isLeader, servesJoin, appliedIndex, hasLeader: hasLeader || isLeader };
 }
 
 /** Serializes a message as JSON, with bigint IDs as decimal strings. */

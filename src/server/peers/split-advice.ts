@@ -1,16 +1,8 @@
 // The log messages for a conflict with another cluster, with the steps that resolve it.
 import { shellWords } from "../../base/index.ts";
-import type { ClusterClaim } from "../../db/join/index.ts";
+import type { ClusterClaim, Conflict } from "../../db/join/index.ts";
 import { idText } from "../../db/member/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
-
-export type Conflict =
-  /** This member has split from a running cluster, and rejects requests. */
-  | "not-serving"
-  /** This member has split from a running cluster, but keeps serving. */
-  | "both-serving"
-  /** A peer has this member's cluster ID, but another history ID. Either side may be the original. */
-  | "other-history";
 
 export type AdviceConfig = Pick<
   StartConfig,
@@ -21,14 +13,25 @@ const CAUSES = "This happens after a lost or rolled-back disk, a restore on only
 const KEEP_OWN_DATA =
   "To keep this member's data instead, stop all members of the other cluster, and add them to this one with empty data directories";
 
+/** The log message of a member that waits at startup, because its cluster has a successor. */
+export const SUPERSEDED =
+  "waiting to start: this member's cluster has been replaced. A cluster that was restored or forced from it runs at the peer URL of one of its voters, so this member would serve outdated data. " +
+  "To join the new cluster, move this member's data away, and add it as a new member. To return to the old cluster, stop the new one. To run both, start the old members with --start-despite-successor";
+
+const FINDINGS = {
+  "not-serving":
+    "not serving: another cluster claims this member, so it rejects requests, and clients use other members.",
+  "not-ready":
+    "the cluster has split, and this member is not ready: another cluster claims this member, and has a leader and at least as many running voters.",
+  "both-serving":
+    "the cluster has split: another cluster claims this member, which keeps serving, so clients may see two sets of data.",
+};
+
 export function describeConflict(conflict: Conflict, claim: ClusterClaim, config: AdviceConfig): string {
+  if (conflict === "superseded") return SUPERSEDED;
   if (conflict === "other-history") return describeOtherHistory(config);
-  const finding =
-    conflict === "not-serving"
-      ? "not serving: another cluster claims this member, so it rejects requests, and clients use other members."
-      : "the cluster has split: another cluster claims this member, which keeps serving, so clients may see two sets of data.";
   const keepOtherData = `To keep the other cluster's data, stop this member, and save any writes that you need with ${saveCommand(config)}.`;
-  return [finding, CAUSES, keepOtherData, rejoinSteps(claim, config), KEEP_OWN_DATA].join(" ");
+  return [FINDINGS[conflict], CAUSES, keepOtherData, rejoinSteps(claim, config), KEEP_OWN_DATA].join(" ");
 }
 
 function rejoinSteps({ hasLeader, recipientId }: ClusterClaim, config: AdviceConfig): string {

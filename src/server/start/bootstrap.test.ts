@@ -28,7 +28,7 @@ const clusterId = deriveClusterId(ids);
 function clusterWith(own: { clientUrls: string[] } | undefined): RemoteMember {
   const common = { name: "", isLearner: false };
   const members = own === undefined ? [] : [{ ...common, id: ids[0], peerUrls: [A], ...own }];
-  return { clusterId, members };
+  return { clusterId, isBlank: false, members };
 }
 
 test("an initial member derives the same member and cluster IDs as etcd", async () => {
@@ -126,7 +126,11 @@ test("a joining member retries if its first requests get no response", async () 
 test("a replacement blames a lagging peer only if the peers of one cluster report different IDs for it", async () => {
   const joining = config(temporaryDirectory(), "--initial-cluster-state=existing");
   const published = () => clusterWith({ clientUrls: ["http://127.0.0.1:1"] });
-  const replaced = { clusterId, members: [{ id: 9n, name: "", peerUrls: [A], clientUrls: [], isLearner: false }] };
+  const replaced = {
+    clusterId,
+    isBlank: false,
+    members: [{ id: 9n, name: "", peerUrls: [A], clientUrls: [], isLearner: false }],
+  };
   await assert.rejects(bootstrap(joining, ask(replaced, published())), ({ message }: Error) => {
     assert.match(message, /has already been bootstrapped.* lists member 9 at this address.* is lagging/);
     assert.doesNotMatch(message, /member remove/);
@@ -153,7 +157,11 @@ test("a joining member takes its member and cluster IDs from the cluster", async
   const lagging = clusterWith({ clientUrls: [] });
   const published = bootstrap(joining, ask(lagging, clusterWith({ clientUrls: ["http://127.0.0.1:1"] })));
   await assert.rejects(published, /has already been bootstrapped/, "the more up-to-date response wins");
-  const remote = { clusterId: 7n, members: [{ id: 9n, name: "", peerUrls: [A], clientUrls: [], isLearner: true }] };
+  const remote = {
+    clusterId: 7n,
+    isBlank: false,
+    members: [{ id: 9n, name: "", peerUrls: [A], clientUrls: [], isLearner: true }],
+  };
   const identity = await bootstrap(joining, ask(remote));
   const foundMembers = [{ id: 9n, name: "", peerUrls: [A], clientUrls: [] }];
   assert.deepEqual(identity, {

@@ -7,8 +7,6 @@ const CLUSTER = 7n;
 
 interface Process {
   readonly id: bigint;
-  /** Whether the member runs the first release, which starts immediately and does not report whether it is empty. */
-  readonly isOld: boolean;
   state: "off" | "waiting" | "begun" | "published";
 }
 
@@ -17,16 +15,14 @@ function firstMember({ id }: Process): FirstMember {
 }
 
 /** Returns a member's response to GET /members. */
-function answerOf({ id, isOld, state }: Process, cluster: readonly Process[]): RemoteMember | undefined {
-  // A member of the first release opens its peer port only after it has bootstrapped.
-  if (state === "off" || (isOld && state === "waiting")) return undefined;
+function answerOf({ id, state }: Process, cluster: readonly Process[]): RemoteMember | undefined {
+  if (state === "off") return undefined;
   const members = cluster.map((member) => {
     const isKnown = state === "published" && member.state === "published";
     const clientUrls = isKnown ? [`http://127.0.0.1:${member.id}`] : [];
     return { id: member.id, name: "", peerUrls: [], clientUrls, isLearner: false };
   });
-  const answer = { clusterId: CLUSTER, members };
-  return isOld ? answer : { ...answer, memberId: id, isBlank: state !== "published" };
+  return { clusterId: CLUSTER, members, memberId: id, isBlank: state !== "published" };
 }
 
 function verdict(self: Process, cluster: readonly Process[]): ReturnType<typeof verdictOn> {
@@ -40,7 +36,7 @@ function settle(cluster: readonly Process[]): void {
   for (let changed = true; changed;) {
     changed = false;
     for (const member of cluster) {
-      if (member.state !== "waiting" || !(member.isOld || verdict(member, cluster) === "begin")) continue;
+      if (member.state !== "waiting" || verdict(member, cluster) !== "begin") continue;
       member.state = "begun";
       changed = true;
     }
@@ -54,23 +50,19 @@ function orders(ids: readonly number[]): readonly (readonly number[])[] {
   return ids.flatMap((id) => orders(ids.filter((other) => other !== id)).map((rest) => [id, ...rest]));
 }
 
-test("a cluster bootstraps once a majority runs, in any startup order and with any mix of releases", () => {
+test("a cluster bootstraps once a majority runs, in any startup order", () => {
   for (const size of [1, 2, 3, 4, 5]) {
     const everyone = Array.from({ length: size }, (_, at) => at);
-    for (let oldOnes = 0; oldOnes < 2 ** size; oldOnes++) {
-      for (const order of orders(everyone)) {
-        const cluster = everyone.map(
-          (at): Process => ({ id: BigInt(at + 1), isOld: (oldOnes & (1 << at)) !== 0, state: "off" }),
-        );
-        for (const [started, at] of order.entries()) {
-          const member = cluster[at];
-          assert.ok(member !== undefined);
-          member.state = "waiting";
-          settle(cluster);
-          if (started + 1 <= size / 2) continue;
-          const published = cluster.filter(({ state }) => state === "published").length;
-          assert.equal(published, started + 1, `old ${oldOnes.toString(2)}, order ${order.join()}, ${started + 1} run`);
-        }
+    for (const order of orders(everyone)) {
+      const cluster = everyone.map((at): Process => ({ id: BigInt(at + 1), state: "off" }));
+      for (const [started, at] of order.entries()) {
+        const member = cluster[at];
+        assert.ok(member !== undefined);
+        member.state = "waiting";
+        settle(cluster);
+        if (started + 1 <= size / 2) continue;
+        const published = cluster.filter(({ state }) => state === "published").length;
+        assert.equal(published, started + 1, `order ${order.join()}, ${started + 1} run`);
       }
     }
   }
@@ -78,12 +70,10 @@ test("a cluster bootstraps once a majority runs, in any startup order and with a
 
 test("a member that lost its data is rejected if a peer knows it, and waits if no peer responds", () => {
   for (const other of ["off", "published"] as const) {
-    for (const isOld of [false, true]) {
-      const wiped: Process = { id: 1n, isOld: false, state: "published" };
-      const cluster: Process[] = [wiped, { id: 2n, isOld, state: other }, { id: 3n, isOld, state: "off" }];
-      if (other === "published") assert.equal(verdict(wiped, cluster), "published");
-      else assert.deepEqual(verdict(wiped, cluster), { waitsFor: cluster.slice(1).map(firstMember) });
-    }
+    const wiped: Process = { id: 1n, state: "published" };
+    const cluster: Process[] = [wiped, { id: 2n, state: other }, { id: 3n, state: "off" }];
+    if (other === "published") assert.equal(verdict(wiped, cluster), "published");
+    else assert.deepEqual(verdict(wiped, cluster), { waitsFor: cluster.slice(1).map(firstMember) });
   }
 });
 
@@ -123,9 +113,9 @@ test("a peer from another cluster blocks bootstrap, but not joining an existing 
 });
 
 test("bootstrap requires a majority of the initial members, not just half", () => {
-  const self: Process = { id: 1n, isOld: false, state: "waiting" };
+  const self: Process = { id: 1n, state: "waiting" };
   const others = (...states: readonly Process["state"][]): Process[] =>
-    states.map((state, at) => ({ id: BigInt(at + 2), isOld: false, state }));
+    states.map((state, at) => ({ id: BigInt(at + 2), state }));
   assert.notEqual(verdict(self, [self, ...others("waiting", "off", "off")]), "begin");
   assert.equal(verdict(self, [self, ...others("waiting", "waiting", "off")]), "begin");
 });

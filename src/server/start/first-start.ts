@@ -76,14 +76,9 @@ function evidenceOf(
   const isPublished = (id: bigint): boolean =>
     answer.members.some((member) => member.id === id && member.clientUrls.length > 0);
   if (isPublished(memberId)) return "published";
-  // The responder may not be the expected peer: that peer may have been replaced, or its address may lead back to us. A
-  // responder that doesn't report its id is assumed to be the expected one.
-  const answering = answer.memberId ?? peer.id;
-  // The first release doesn't report `isBlank`. Such a peer counts as blank while it knows of no published member.
-  const knowsPublishedMember = answer.members.some(({ id }) => isPublished(id));
-  const isBlank = answer.isBlank ?? !knowsPublishedMember;
-  if (isBlank) return answering === peer.id ? "blank" : "nothing";
+  // The responder may not be the expected peer: that peer may have been replaced, or its address may lead back to us.
+  if (answer.isBlank) return answer.memberId === peer.id ? "blank" : "nothing";
   // Only a member that has published itself has caught up with the log since its first start.
-  if (!isPublished(answering)) return "nothing";
+  if (answer.memberId === undefined || !isPublished(answer.memberId)) return "nothing";
   return answer.members.some(({ id }) => id === memberId) ? "never-published" : "removed";
 }

@@ -19,3 +19,4 @@ export { type OpenedMember, openMember } from "./open-member.ts";
 export { runAndRejoin } from "./rejoin.ts";
 export { checkRootPassword, hashRootPassword } from "./root-password.ts";
 export type { StartEvents } from "./start-host.ts";
+export { SUPERSEDED_STEP } from "./superseded.ts";

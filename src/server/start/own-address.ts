@@ -1,22 +1,29 @@
-// Checks that no other process runs under the id of a member that restarts with --initial-cluster-state=auto.
+// Checks that no other process runs under the id of a restarting member, as it does if the volume is a copy.
 //
 // If a volume is copied together with its settings, the copy advertises the original's peer URL, so no change of
-// address gives it away. It can only be detected while the original responds at that URL. The member then marks its
-// directory as a copy, and waits, even across restarts, until the URL leads to its own process.
+// address gives it away. It can only be detected while the original responds at that URL. A member with
+// --initial-cluster-state=auto then marks its directory as a copy, and waits, even across restarts, until the URL leads
+// to its own process.
+//
+// A copy with another peer URL looks like a member that has moved. With `auto`, db/join/move.ts keeps it apart. Without
+// `auto`, it would connect to the original's peers, so it first looks for the original at its old URLs.
 
 import type { Runtime } from "../../db/adapters/peers/index.ts";
-import { isSameEpoch, peerClusterId } from "../../db/join/index.ts";
-import { sleep } from "../../db/member/index.ts";
+import { peerClusterId, sharesUrl } from "../../db/join/index.ts";
+import { idText, sleep } from "../../db/member/index.ts";
+import { areOtherHistories, type RecordedMembership } from "../../db/replica/index.ts";
+import { ServerConfigError } from "../config/config-error.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import type { MemberIdentity, MemberRecord } from "../identity/index.ts";
 import { createPeerQuery, type PeerAccess, queryProcesses } from "../peers/index.ts";
+import { recordedUrls } from "./moved.ts";
 import { type WaitOptions, WaitReporter } from "./wait-reporter.ts";
 
 /** The timeout is short, because every restart can take this much longer if the member can't reach its own URL. */
 const TIMEOUT_MS = 1000;
 const POLL_MS = 1000;
 
-interface OwnAddressPorts extends WaitOptions {
+interface OwnAddressPorts {
   readonly access: PeerAccess & { readonly runtime: Runtime };
   readonly processId: bigint;
 }
@@ -25,7 +32,7 @@ interface OwnAddressPorts extends WaitOptions {
 export async function awaitOwnAddress(
   config: StartConfig,
   record: MemberRecord,
-  ports: OwnAddressPorts,
+  ports: OwnAddressPorts & WaitOptions,
 ): Promise<void> {
   const { clock } = ports.access.runtime;
   const urls = config.initialAdvertisePeerUrls;
@@ -56,12 +63,30 @@ export async function awaitOwnAddress(
 }
 
 /**
+ * Throws ServerConfigError if the member has left peer URLs at which another process runs under its id. The recorded
+ * URLs are queried at every start until `member update` changes them, because the original may be down at first.
+ */
+export async function requireNoOriginal(
+  { dataDir, initialAdvertisePeerUrls: advertised }: StartConfig,
+  { identity, recorded }: { readonly identity: MemberIdentity; readonly recorded: RecordedMembership },
+  ports: OwnAddressPorts,
+): Promise<void> {
+  const known = [recordedUrls(identity, recorded), identity.peerUrls ?? []];
+  const left = [...new Set(known.filter((peerUrls) => !sharesUrl({ peerUrls }, { peerUrls: advertised })).flat())];
+  const { hasDuplicate } = await callOwnUrls(left, { ...identity, historyId: recorded.historyId }, ports);
+  if (!hasDuplicate) return;
+  throw new ServerConfigError(
+    `--data-dir ${dataDir} is a copy: member ${idText(identity.memberId)} is already running at ${left.join()}, and this process would write into that member's cluster. If the member has moved, stop the old process first. For a separate cluster, restore a backup with keelson snapshot restore`,
+  );
+}
+
+/**
  * Queries the member's own peer URLs. `hasDuplicate` means that another process responds under this member's id, and
  * `reachesSelf` that this process responds at every URL.
  */
 async function callOwnUrls(
   urls: readonly string[],
-  identity: MemberIdentity,
+  self: MemberIdentity & { readonly historyId?: bigint | undefined },
   { access: { sockets, secret, runtime }, processId }: OwnAddressPorts,
 ): Promise<{ readonly hasDuplicate: boolean; readonly reachesSelf: boolean }> {
   // Leave out the logging callback of `access`: failing to reach one's own URL isn't worth a warning.
@@ -69,12 +94,14 @@ async function callOwnUrls(
   const deadlineMs = runtime.clock.now() + TIMEOUT_MS;
   const answers = await queryProcesses(urls, quiet);
   const others = answers.filter((answer) => answer.processId !== processId);
-  // queryProcesses requests /process, which an original doesn't serve without `auto`. So fall back to /members
+  // queryProcesses requests /process, which release 0.8.0 doesn't serve without `auto`. So fall back to /members
   // (createPeerQuery). This process doesn't serve that yet, so any response comes from another one.
   const needsFallback = answers.length < urls.length && runtime.clock.now() < deadlineMs;
   const members = needsFallback ? await createPeerQuery(quiet)(urls) : [];
-  const hasDuplicate =
-    others.some((other) => other.memberId === identity.memberId && other.peerClusterId === peerClusterId(identity)) ||
-    members.some((other) => other.memberId === identity.memberId && isSameEpoch(other, identity));
+  const processes = [...others, ...members.map((member) => ({ ...member, peerClusterId: peerClusterId(member) }))];
+  // An empty directory with the same flags yields the same IDs, but it is blank, or has begun another history.
+  const hasDuplicate = processes
+    .filter((other) => other.memberId === self.memberId && other.peerClusterId === peerClusterId(self))
+    .some((other) => other.isBlank !== true && !areOtherHistories(other.historyId, self.historyId));
   return { hasDuplicate, reachesSelf: answers.length === urls.length && others.length === 0 };
 }

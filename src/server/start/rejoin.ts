@@ -8,7 +8,7 @@ import { DirectoryChangedError, dataLayout, MemberRecord } from "../identity/ind
 /**
  * Calls `run`, which runs the member until it stops, and returns why it stopped. Calls `run` again in three cases:
  * - The data directory changed during startup, for example because a volume was mounted late.
- * - The member is "unfit": its identity file now marks its data as untrusted, which the next start deals with.
+ * - The member is "unfit": its data is untrusted or superseded, which the next start deals with.
  * - With --initial-cluster-state=auto, the member learned of its removal before it saw a leader. The removal was then
  *   meant for an earlier process, and this process was started in order to join.
  */
