@@ -175,7 +175,7 @@ const EXCLUSIONS = [
   // A second cluster with a new ID is bootstrapped, and the two stay separate.
   "excluded: all seeds wiped, the other members down or cut off",
   // A second cluster that need not stop serving: it was forced despite a leader, other hosts have joined it, or the
-  // real cluster has no leader or no longer lists it. Or a member was rolled back to an earlier epoch. The operator
+  // real cluster cannot elect or no longer lists it. Or a member was rolled back to an earlier epoch. The operator
   // empties the data directory.
   "excluded: a directory of another cluster or epoch",
   // Until then, the member looks like a real single-member cluster. These writes are lost when it is replaced.
@@ -186,8 +186,8 @@ const EXCLUSIONS = [
   // A clone has taken the host's place, or the host has moved and then lost its disk. The operator removes that member.
   "excluded: a name listed at another address",
   // Only the leader that received a member's acknowledgements can detect its rollback. If the member acts before that,
-  // writes can be lost or two leaders elected, so the simulator erases the volume first. A rolled-back member that
-  // campaigns after a restart without waiting for all voters fails the run instead.
+  // writes can be lost or two leaders elected, so the simulator erases the volume first. rolled-back-members.ts has the
+  // cases that fail the run instead.
   "excluded: an older volume that no leader notices",
   // No peer knows the new address. The operator restarts the peers with it in their list of seeds.
   "excluded: a moved member that is its own only seed",

@@ -20,6 +20,8 @@ export interface StoredIdentity extends Pick<MemberIdentity, "clusterId" | "memb
   replacementReason: ReplacementReason | undefined;
   /** Set if the volume was rolled back: the term of the leader that remembers the member's lost acknowledgements. */
   rollbackTerm: number | undefined;
+  /** Set once that leader has detected the rollback and reached the member, with its commit index at that time. */
+  detectedRollback?: { readonly commitIndex: number; readonly atMs: number } | undefined;
   /** True if all voters have changed their addresses, and this member has not yet written a new epoch. */
   needsNewEpoch: boolean;
   /** Undefined until a member has started with this identity. */
@@ -132,7 +134,9 @@ export class WatchedDirectory {
   rollBack(files: VirtualFiles, { knownInTerm }: { readonly knownInTerm: number }): void {
     this.files = files;
     this.markForReplacement("rolled back");
-    if (this.identity !== undefined) this.identity.rollbackTerm = knownInTerm;
+    if (this.identity === undefined) return;
+    this.identity.rollbackTerm = knownInTerm;
+    this.identity.detectedRollback = undefined;
   }
 
   /** Turns a newly bootstrapped single-member cluster into one that was restored from a backup of `clusterId`. */

@@ -74,6 +74,8 @@ export class JoinMachine implements Peer {
   isFaultyRelease = false;
   /** The latest reason why the server is waiting to bootstrap or join a cluster. */
   waitCause: UndecidedCause | undefined;
+  /** Whether the server waits at startup, because it has found a successor of its cluster. */
+  isSuperseded = false;
   /** The cluster secret and the --initial-cluster-state for the next start. */
   secret = PEER_SECRET;
   state: InitialCluster["state"];
@@ -204,6 +206,7 @@ export class JoinMachine implements Peer {
     this.server = server;
     incarnation.onDeath(() => {
       this.server = undefined;
+      this.isSuperseded = false;
     });
     server.run((why) => this.#onExit(why, incarnation.random));
   }

@@ -21,6 +21,8 @@ interface Split {
   readonly accident: "wipe" | "restore" | "force";
   readonly victim: JoinMachine;
   readonly outageMs: number;
+  /** Whether the other members are stopped too, so that their first election waits for the victim. */
+  readonly stopsAll?: boolean;
 }
 
 /** Splits a member from its cluster, in a random way. */
@@ -29,16 +31,19 @@ export function splitOneMember(scene: EpisodeContext): VirtualWait {
   const grewByHand = !stage.plan.isAuto && stage.plan.sizes.length > 1;
   const accident = grewByHand && random.chance(0.7) ? "wipe" : random.pick(["restore", "force"] as const);
   const victim = (accident === "wipe" ? stage.machines[0] : undefined) ?? minority[0];
-  return split(scene, { accident, victim, outageMs: random.chance(0.7) ? LONG_OUTAGE_MS : 0 });
+  const outageMs = random.chance(0.7) ? LONG_OUTAGE_MS : 0;
+  return split(scene, { accident, victim, outageMs, stopsAll: random.chance(0.4) });
 }
 
 /** Makes a member the only voter of a second cluster. split-members.ts checks it, and the operator then replaces it. */
 export function* split(
   { stage, random }: Pick<EpisodeContext, "stage" | "random">,
-  { accident, victim, outageMs }: Split,
+  { accident, victim, outageMs, stopsAll = false }: Split,
 ): VirtualWait {
   const { network } = stage;
   const restart = victim.crash(accident, random);
+  const others = stopsAll ? stage.machines.filter((machine) => machine !== victim) : [];
+  const starts = others.map((machine) => machine.crash("stopped", random));
   yield* wait(stage, outageMs);
   if (accident !== "force") victim.directory = new WatchedDirectory();
   if (accident === "wipe") victim.state = "new";
@@ -49,6 +54,7 @@ export function* split(
   const expected = `${victim.name} has a second cluster`;
   yield* expectEventually(stage, { rule: SPLIT_RULE, expected }, () => victim.directory.isSplit);
   heal?.();
+  for (const start of starts) start();
   yield* expectEventually(stage, { rule: SPLIT_RULE, expected: `${victim.name} rejects writes` }, () =>
     stage.splitMembers.hasStopped(victim),
   );

@@ -25,6 +25,7 @@ import { ManualMembership } from "./manual-membership.ts";
 import type { JoinPlan } from "./plan.ts";
 import { admissionStep, type ProbeContext, StartProbe } from "./probe.ts";
 import { SplitMembers } from "./split-members.ts";
+import { StoppedSides } from "./stopped-sides.ts";
 import { Stranger } from "./stranger.ts";
 
 const WRITE_EVERY_MS = 250;
@@ -147,9 +148,10 @@ export class JoinStage implements MachineContext, ProbeContext {
     server.incarnation.deliver(() => void member.replicated.execute(command).then(done, () => undefined));
   }
 
-  /** Wipes a rolled-back volume that no leader has detected, before it can violate Raft's safety. */
+  /** Wipes a rolled-back volume, as the operator must once a leader has detected it, before its member takes part. */
   discardVolume(machine: JoinMachine): void {
-    this.judge.exclude("excluded: an older volume that no leader notices");
+    if (machine.directory.identity?.detectedRollback === undefined)
+      this.judge.exclude("excluded: an older volume that no leader notices");
     machine.reboot("discarded", this.timeline.random("operator"));
     machine.directory = new WatchedDirectory();
   }
@@ -168,10 +170,12 @@ export class JoinStage implements MachineContext, ProbeContext {
   /** Periodically puts a new key through a random member that serves clients, and runs the other periodic tasks. */
   #keepWriting(): void {
     const random = this.timeline.random("writes");
+    const stoppedSides = new StoppedSides(this);
     const next = (): void => {
       this.timeline.queue.after(WRITE_EVERY_MS, next);
       this.manualMembership?.grow();
       this.splitMembers.check();
+      stoppedSides.check();
       const serving = this.machines.filter(
         ({ member, directory }) =>
           member?.replicated.isCatchingUp === false && directory.identity?.replacementReason === undefined,

@@ -85,11 +85,19 @@ export const JOIN_RULES = {
   },
   "a split member acknowledges nothing": {
     meaning:
-      "A member that became the only voter of a second cluster, through a lost or rolled-back disk, a restore or `--force-new-cluster`, acknowledges no write once the leader of the original cluster can reach it.",
+      "A member that became the only voter of a second cluster, through a lost or rolled-back disk, a restore or `--force-new-cluster`, acknowledges no write once the leader or a connected majority of the original cluster can reach it.",
   },
   "only a split member yields": {
     meaning:
       "A member of the original cluster, or of an unrelated cluster, never stops serving because another cluster contacts it.",
+  },
+  "two clusters never both stay stopped": {
+    meaning:
+      "A restored or forced member resumes serving, and the old members stop waiting for their successor, if the other side has no majority that can elect a leader.",
+  },
+  "a detected rollback elects no shorter log": {
+    meaning:
+      "Once a leader has detected that a member's disk was rolled back, that member neither campaigns nor votes for a log that lacks the leader's committed entries, even after a restart.",
   },
   "another history never overwrites a survivor": {
     meaning:

@@ -9,7 +9,7 @@ import { type VirtualWait, wait } from "../../../src/lab/join/waiting.ts";
 import { THREE_CALM_HOSTS } from "./calm-plan.ts";
 
 const LOOK_EVERY_MS = 100;
-const LIMIT_MS = 200_000;
+const LIMIT_MS = 500_000;
 /** The time for the cluster to reach its newest version, and for all members to record it. */
 const SETTLING_MS = 2000;
 
