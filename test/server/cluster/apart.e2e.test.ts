@@ -31,7 +31,7 @@ describe("cluster isolation", { concurrency: 2 }, () => {
       await createLike(cluster, m3, "clone"),
       await createLike(cluster, m3, "foreign"),
     ];
-    m3.addFlags("--initial-cluster-state=existing"); // like an earlier release, it doesn't serve /process
+    m3.addFlags("--initial-cluster-state=existing");
     await copyVolume(m3, full.dataDir);
     cpSync(full.dataDir, clone.dataDir, { recursive: true });
     for (const copy of [empty, full]) copy.addFlags(`--initial-advertise-peer-urls=${m3.peerUrl}`);

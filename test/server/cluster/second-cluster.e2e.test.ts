@@ -16,6 +16,7 @@ import {
 import { clientOf, createAuto, fetchText, idsIn, read, wipe, write } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
+import { freePorts } from "../../support/cluster/ports.ts";
 import { eventually } from "../../support/eventually.ts";
 
 const THREE = { product: "keelson", size: 3 } as const;
@@ -78,22 +79,25 @@ describe("a second cluster", { concurrency: 2 }, () => {
     await assertNeverServes(a);
   });
 
-  test("a lost disk is detected if the member left the default peer URL before the cluster grew", async () => {
-    await using cluster = await Cluster.create({ ...THREE, size: 2 });
-    const [a, b] = [cluster.member(0), cluster.member(1)];
-    const { peerUrl } = a;
-    const firstUrl = "http://localhost:2380";
-    a.addFlags(`--initial-advertise-peer-urls=${firstUrl}`, `--initial-cluster=${a.name}=${firstUrl}`);
-    await cluster.startMembers([a]);
-    await using client = clientOf(a);
-    await client.cluster.update((await idsIn(client))[a.name] ?? assert.fail(), [peerUrl]);
-    await a.stop();
-    a.addFlags(`--initial-advertise-peer-urls=${peerUrl}`);
-    await startAlone(a);
-    await addMember([a], b);
-    await wipe(a);
-    await assertNeverServes(a);
-  });
+  for (const origin of ["the default peer URL", "another peer URL"]) {
+    test(`a lost disk is detected if the member moved from ${origin} before the cluster grew`, async () => {
+      await using cluster = await Cluster.create({ ...THREE, size: 2 });
+      const [a, b] = [cluster.member(0), cluster.member(1)];
+      const { peerUrl } = a;
+      const [port] = await freePorts(1);
+      const firstUrl = origin === "another peer URL" ? `http://127.0.0.1:${port}` : "http://localhost:2380";
+      a.addFlags(`--initial-advertise-peer-urls=${firstUrl}`, `--initial-cluster=${a.name}=${firstUrl}`);
+      await cluster.startMembers([a]);
+      await using client = clientOf(a);
+      await client.cluster.update((await idsIn(client))[a.name] ?? assert.fail(), [peerUrl]);
+      await a.stop();
+      a.addFlags(`--initial-advertise-peer-urls=${peerUrl}`);
+      await startAlone(a);
+      await addMember([a], b);
+      await wipe(a);
+      await assertNeverServes(a);
+    });
+  }
 
   test("a lost disk is detected if the member is removed and added again, but keeps its old flags", async () => {
     await using cluster = await Cluster.create(THREE);
@@ -154,9 +158,14 @@ describe("a second cluster", { concurrency: 2 }, () => {
     a.addFlags("--force-new-cluster");
     await cluster.startMembers([a]);
     await write(a, "forced");
+    for (const member of [b, c]) {
+      member.addFlags("--first-election-wait=600000");
+      member.start();
+    }
+    await eventually("the member rejects writes before any election", async () => CLAIMED.test(await putOnce(a)));
+    await stopAll([b, c]);
     for (const member of [b, c]) member.addFlags("--first-election-wait=0");
     await cluster.startMembers([b, c]);
-    await eventually("the member rejects writes", async () => CLAIMED.test(await putOnce(a)));
     await removeMember(b, a);
     await a.ready();
     assert.equal(await read(a, "forced"), "1");

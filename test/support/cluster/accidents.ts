@@ -57,6 +57,13 @@ export async function saveBackup(member: MemberProcess): Promise<string> {
   return file;
 }
 
+/** Saves a backup of a stopped member, and returns its path. */
+export async function saveOffline({ dataDir }: MemberProcess): Promise<string> {
+  const file = path.join(temporaryDirectory(), "backup.db");
+  await keelson("snapshot", "save", file, `--data-dir=${dataDir}`);
+  return file;
+}
+
 /** Replaces the data of a stopped member with a backup. `initialMembers` becomes the membership. */
 export async function restore(
   member: MemberProcess,
