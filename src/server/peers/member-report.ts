@@ -3,7 +3,7 @@ import { type Predecessors, peerClusterId } from "../../db/join/index.ts";
 import type { PeerListener } from "../../db/member/index.ts";
 import { memberIdOf, RESTORED } from "../../db/replica/index.ts";
 import { clusterOriginOf, forcedFromOf } from "../identity/index.ts";
-import { type LocalMember, type StartupPhase, withRelocatedUrls } from "./local-member.ts";
+import { type LocalMember, restoreSourceOf, type StartupPhase, withRelocatedUrls } from "./local-member.ts";
 import type { RemoteProcess } from "./process-request.ts";
 import type { RemoteMember } from "./remote-cluster.ts";
 
@@ -37,9 +37,10 @@ export function processReportOf(self: LocalMember): RemoteProcess {
   };
 }
 
-function predecessorsOf({ identity, splitWatch }: LocalMember): Predecessors | undefined {
+function predecessorsOf(self: LocalMember): Predecessors | undefined {
+  const { identity, splitWatch } = self;
   if (identity.forked || splitWatch.mustNotServe || !splitWatch.checkEstablished()) return undefined;
-  const { restoredFrom, restoredHistory } = identity;
+  const { clusterId: restoredFrom, historyId: restoredHistory } = restoreSourceOf(self);
   return { restoredFrom, restoredHistory, forcedFrom: forcedFromOf(identity) };
 }
 
@@ -104,9 +105,11 @@ export function lacksEntries({ listener, identity }: LocalMember): boolean {
 
 /**
  * Returns the member's --initial-cluster-token and, in a restored cluster, the token of the restore. Returns undefined
- * after a restore by an earlier release, which didn't record its token.
+ * if that token is unknown: an early release has not recorded it, or this member has yet to receive the store.
  */
-export function tokensOf({ identity: { backup, restoreToken }, token }: LocalMember): readonly string[] | undefined {
+export function tokensOf(self: LocalMember): readonly string[] | undefined {
+  const { identity, token } = self;
+  const { token: restoreToken } = restoreSourceOf(self);
   if (restoreToken !== undefined) return [token, restoreToken];
-  return backup === undefined ? [token] : undefined;
+  return identity.backup === undefined ? [token] : undefined;
 }

@@ -20,8 +20,9 @@ export interface HistoryOrigin {
 }
 
 export interface RestoreSource {
-  /** The ID of the cluster that wrote the backup, if the backup records it. */
+  /** The IDs of the cluster and the history that wrote the backup, if the backup records them. */
   readonly clusterId?: bigint | undefined;
+  readonly historyId?: bigint | undefined;
   /** The --initial-cluster-token of the restore. */
   readonly token?: string | undefined;
 }
@@ -97,8 +98,8 @@ export function readRecovery(reader: ByteReader): Recovery {
 
 function writeOrigin(writer: ByteWriter, { parent, source }: HistoryOrigin): void {
   writer.optional(parent, (id) => writer.int64(id));
-  writer.optional(source, ({ clusterId, token }) => {
-    writer.optional(clusterId, (id) => writer.int64(id));
+  writer.optional(source, ({ clusterId, historyId, token }) => {
+    for (const id of [clusterId, historyId]) writer.optional(id, (known) => writer.int64(known));
     writer.optional(token, (text) => writer.text(text));
   });
 }
@@ -109,6 +110,7 @@ function readOrigin(reader: ByteReader): HistoryOrigin {
     parent: reader.optional(readId),
     source: reader.optional(() => ({
       clusterId: reader.optional(readId),
+      historyId: reader.optional(readId),
       token: reader.optional(() => reader.text()),
     })),
   };

@@ -6,7 +6,7 @@ test("the marks of a restore become the parent and the source", () => {
   const marks = { restoredFrom: 1n, restoredHistory: 2n, restoreToken: "prod-2" };
   assert.deepEqual(legacyFactsOf(marks, {}), {
     parent: 2n,
-    source: { clusterId: 1n, token: "prod-2" },
+    source: { clusterId: 1n, historyId: 2n, token: "prod-2" },
     compactsByDefault: false,
   });
   assert.equal(legacyFactsOf({}, {}).source, undefined);

@@ -48,7 +48,7 @@ export function legacyFactsOf(
   const { restoredFrom: clusterId, restoredHistory: parent, restoreToken: token } = marks;
   return {
     parent,
-    source: (clusterId ?? token) === undefined ? undefined : { clusterId, token },
+    source: (clusterId ?? token) === undefined ? undefined : { clusterId, historyId: parent, token },
     compactsByDefault: marks.compactsByDefault === true || (asksIfNew && marks.compactsUnderPressure === true),
   };
 }
