@@ -11,7 +11,7 @@ const read = (bytes: Buffer): ClusterSecret =>
   assert.fail();
 
 const accepts = (called: ClusterSecret, caller: ClusterSecret): boolean =>
-  called.accepts([caller.prove(STATEMENT)], STATEMENT);
+  called.accepts(caller.prove(STATEMENT), STATEMENT);
 
 /** Encodes the lines with every combination of byte order mark and line ending. */
 function filesOf(...lines: readonly string[]): readonly Buffer[] {
