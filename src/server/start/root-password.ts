@@ -16,10 +16,9 @@ export function checkRootPassword(config: ServerConfig): void {
 function readRootPassword({ rootPasswordFile: file }: Pick<ServerConfig, "rootPasswordFile">): string | undefined {
   if (file === undefined) return undefined;
   try {
-    const text = readTextFile(file, { bytesMax: SETTINGS_BYTES_MAX, requiresEnd: true });
-    const [password, ...others] = text.split(/[\r\n]/).filter((line) => line !== "");
-    if (password === undefined) throw new Error("it is empty");
-    if (others.length > 0) throw new Error("it has several lines, but must contain only the password");
+    const password = readTextFile(file, { bytesMax: SETTINGS_BYTES_MAX, requiresEnd: true }).trim();
+    if (password === "") throw new Error("it is empty");
+    if (/[\r\n]/.test(password)) throw new Error("it has several lines, but must contain only the password");
     if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX)
       throw new Error(`the password is longer than ${PASSWORD_BYTES_MAX} bytes`);
     return password;

@@ -54,7 +54,7 @@ test("a restored cluster with a root password holds a read until it has begun, a
   await keelson("snapshot", "save", backup, `--endpoints=${source.endpoints}`);
   await source.member(0).stop();
 
-  const password = fileWith("\ufeffpw\r\n\r\n");
+  const password = fileWith("\ufeffpw \r\n\r\n");
   await using cluster = await Cluster.create({ product: "keelson", size: 2 });
   for (const member of cluster.members) {
     await keelson("snapshot", "restore", backup, ...member.flags);
