@@ -28,7 +28,7 @@ export interface IdentifiedReport extends ClusterEpoch {
   readonly servesJoin: boolean;
   /** Whether the peer is the leader, or is connected to it. */
   readonly hasLeader: boolean;
-  /** Whether the peer is a voter that knows that it lacks committed entries, as it does after a rollback. */
+  /** Whether the peer knows that it lacks committed entries, as it does after a rollback. */
   readonly lacksEntries?: boolean | undefined;
   readonly appliedIndex: number;
   /** The members that a CORRUPT alarm names. */

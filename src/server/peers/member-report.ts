@@ -56,7 +56,7 @@ function startupReport(phase: StartupPhase): RemoteMember | undefined {
   return phase.isBlank ? { clusterId, memberId, backup, isBlank: true, members } : undefined;
 }
 
-function runningReport(self: LocalMember, { replica }: PeerListener): RemoteMember {
+function runningReport(self: LocalMember, { replica, lacksEntries }: PeerListener): RemoteMember {
   const { identity } = self;
   const { clusterId, memberId, backup } = identity;
   const members = withRelocatedUrls(replica.members(), identity);
@@ -75,7 +75,7 @@ function runningReport(self: LocalMember, { replica }: PeerListener): RemoteMemb
     servesJoin: self.isAuto,
     hasLeader: hasCurrentLeader(self),
     runningVoters: replica.voters().filter(self.isConnected).length,
-    lacksEntries: lacksEntries(self),
+    lacksEntries: lacksEntries(),
     appliedIndex: replica.appliedIndex,
     tokens: tokensOf(self),
   };
@@ -96,11 +96,6 @@ export function hasCurrentLeader(self: LocalMember): boolean {
 function reachesLeader({ listener, isConnected }: LocalMember): boolean {
   const leader = listener?.replica.leader;
   return leader !== undefined && isConnected(memberIdOf(leader));
-}
-
-/** Whether the member is a voter that knows that its log lacks committed entries, so that it cannot form a majority. */
-export function lacksEntries({ listener, identity }: LocalMember): boolean {
-  return listener?.lacksEntries() === true && listener.replica.voters().includes(identity.memberId);
 }
 
 /**

@@ -159,7 +159,7 @@ describe("a second cluster", { concurrency: 2 }, () => {
     await cluster.startMembers([a]);
     await write(a, "forced");
     for (const member of [b, c]) {
-      member.addFlags("--first-election-wait=600000");
+      member.addFlags("--first-election-wait=500000");
       member.start();
     }
     await eventually("the member rejects writes before any election", async () => CLAIMED.test(await putOnce(a)));
