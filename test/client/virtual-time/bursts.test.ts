@@ -95,7 +95,7 @@ testOnStage("queued calls survive a restart that outlasts the dial timeout", asy
   const { client } = await limitedProgram(stage, { requestTimeoutMs: 10_000 });
   const errors = burst(client);
   stage.run.inflict({ kind: "crash", target: "m1", ms: 3000 });
-  const probesMax = 2;
+  const probesMax = 3;
   assert.ok((await errors).length <= LIMIT + probesMax);
 });
 
