@@ -6,10 +6,7 @@ import path from "node:path";
 import { test } from "node:test";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
-import { EngineDirectory } from "../../db/adapters/index.ts";
 import { MemoryEngine, Store } from "../../db/mvcc/index.ts";
-import { ClusterState } from "../../db/replica/cluster/cluster-state.ts";
-import { FIRST_ENGINE } from "../../db/replica/index.ts";
 import { loadConfig, type ServerConfig } from "../config/server-config.ts";
 import { dataLayout } from "../identity/index.ts";
 import { type RestoreOptions, type RestoreResult, readOrigin, restoreSnapshot } from "./restore.ts";
@@ -56,17 +53,6 @@ test("restore rejects a data directory that already contains a member", async ()
   await restore(directory, "a", withHash(pagesWith("a")));
   const again = restoreSnapshot(path.join(directory, "backup.db"), config(directory, "a"));
   await assert.rejects(again, /\/a already has the data of a member; choose a new directory$/);
-});
-
-test("a restore leaves the revision to the first leader, and tells it the minimum increase", async () => {
-  const directory = temporaryDirectory();
-  const { identity, revision, keys } = await restore(directory, "a", withHash(pagesWith("a", "b")), {
-    bumpRevision: 1000,
-  });
-  assert.deepEqual([revision, keys], [3, 2]);
-  const engines = new EngineDirectory(dataLayout(config(directory, "a")).store, { identity, onFailure: assert.fail });
-  assert.equal(ClusterState.of(new Store(engines.open(FIRST_ENGINE))).recovery?.bump, 1000);
-  await engines.close();
 });
 
 test("restoring a file without a checksum requires --skip-hash-check, as the error explains", async () => {

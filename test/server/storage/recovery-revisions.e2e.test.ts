@@ -92,6 +92,8 @@ test("after a restore, fencing tokens rise and a resumed watch fails, unless --b
   const restoredToken = await writeAhead(member);
   await restore("--bump-revision=7", "--mark-compacted");
   await assertRevisionsRose(member, restoredToken);
+  await restore(`--bump-revision=${1e15}`);
+  await assertRevisionsRose(member, 1e15);
   assert.match(await restore("--bump-revision=0"), /revision 3\n/);
   assert.equal(await keelson("get", "key", "--rev=2", `--endpoints=${member.clientUrl}`), "key\nold\n");
 
