@@ -31,7 +31,7 @@ import { type PeerNetwork, runtimeOn } from "../peers/peer-network.ts";
 import type { TransportJudge } from "../peers/transport-judge.ts";
 import { CLIENT_PORT, DATA_LAYOUT, type VirtualConfig } from "./config.ts";
 import { virtualHasher } from "./hasher.ts";
-import { putLocally } from "./local-put.ts";
+import { putLocally } from "./local-calls.ts";
 
 export type ApiSettings = Pick<
   GrpcServerOptions,
