@@ -53,7 +53,9 @@ type Group = keyof typeof GROUPS;
 export type CallSituation = { [Name in Group]: `${Name} ${keyof (typeof GROUPS)[Name] & string}` }[Group];
 
 export function callSituations(): readonly CallSituation[] {
-  return namesOf(GROUPS).flatMap((group) => countersInGroup(group, Object.keys(GROUPS[group])));
+  const all = namesOf(GROUPS).flatMap((group) => countersInGroup(group, Object.keys(GROUPS[group])));
+  // Only a cluster of an earlier release commits this command, and every simulated cluster is new.
+  return all.filter((situation) => situation !== "command cluster-version");
 }
 
 /** Returns the counters to increment for an executed command or query. */
