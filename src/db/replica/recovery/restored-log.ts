@@ -9,7 +9,7 @@
 
 import type { MemberAttributes } from "../../../base/index.ts";
 import type { HardState, Snapshot } from "../../../raft/index.ts";
-import type { Store } from "../../mvcc/index.ts";
+import type { BackupOrigin, Store } from "../../mvcc/index.ts";
 import type { Wal, Work } from "../../wal/index.ts";
 import { ClusterState } from "../cluster/cluster-state.ts";
 import type { Recovery } from "../cluster/history.ts";
@@ -18,6 +18,15 @@ import { encodeSnapshotRef, FIRST_ENGINE } from "../snapshots/snapshot-ref.ts";
 
 /** The log position that represents the backup. The first election begins the next term. */
 export const RESTORED = { index: 1, term: 1 } as const;
+
+/** Returns the record that a restore leaves for the first leader. `origin` is undefined if the backup has none. */
+export function recoveryOfRestore(
+  origin: BackupOrigin | undefined,
+  { bump, token }: { readonly bump: number; readonly token: string },
+): Recovery {
+  const source = { clusterId: origin?.clusterId, historyId: origin?.historyId, token };
+  return { bump, parent: origin?.historyId, parentBeganAtMs: origin?.historyTime, source };
+}
 
 /**
  * Commits a restored store, which must be in FIRST_ENGINE, and returns the disk work that writes the initial snapshot
