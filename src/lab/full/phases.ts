@@ -2,7 +2,8 @@
 //     setup      a secret is written; in some seeds, data is put under the lock's name, and authentication is turned on
 //     faults     the apps and the operator work while apps and members pause, crash and lose their links
 //     recovery   after the last fault, every app must be served again; in some seeds once more, while one member hangs
-//     end        the apps stop, all leases must expire, every member's store is read, and authentication is disabled
+//     end        the apps stop, all leases must expire, every member's store is read, an idle member must respond,
+//                and authentication is disabled
 //
 // A run with automatic compaction has only a fault phase and a recovery, with a workload of its own.
 
@@ -19,6 +20,7 @@ import { inflictFaults } from "./workloads/faults.ts";
 import { raceReadsWithWrites } from "./workloads/fresh-reads.ts";
 import { putUnrelatedKeys, RANDOM_TTL_SECONDS_MAX } from "./workloads/leases.ts";
 import { operate } from "./workloads/operator.ts";
+import { QUIET_REQUESTS, quietActor } from "./workloads/quiet-requests.ts";
 import { REGISTERS } from "./workloads/registers.ts";
 import { RELEASED_PREFIX, releaseDuringFaults } from "./workloads/released-locks.ts";
 import { replaceMembers } from "./workloads/replacements.ts";
@@ -33,6 +35,8 @@ import { putWideBatch } from "./workloads/wide-batch.ts";
  * the same time again for an election, authentication and the next write.
  */
 const RECOVERY_MS = 20_000;
+/** The time within which an idle member must respond. It is shorter than the timeouts that would repeat a request. */
+const QUIET_MS = 3000;
 const SECRET = "for root only";
 const POLL_MS = 50;
 const RELEASES = "the release of locks";
@@ -151,7 +155,18 @@ async function end(stage: RunStage): Promise<void> {
     ms: RECOVERY_MS,
     pending: () => (evidence.revision < revision ? [`revision ${revision} to reach the watcher on all keys`] : []),
   });
+  await requireQuietResponses(stage);
   if (stage.plan.hasAuth) await stage.tryCall(disableAuth(stage));
+}
+
+async function requireQuietResponses(stage: RunStage): Promise<void> {
+  const actor = quietActor(stage, RECOVERY_MS);
+  if (actor === undefined) return;
+  await using _client = actor.client;
+  for (const [subject, send] of Object.entries(QUIET_REQUESTS)) {
+    stage.start(subject, () => send(actor));
+    await requireWithin(stage, { rule: "an idle member responds", ms: QUIET_MS, pending: () => [...stage.unfinished] });
+  }
 }
 
 function keysWithLease(log: RunEvidence["log"]): readonly string[] {

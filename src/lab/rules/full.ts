@@ -117,6 +117,10 @@ export const FULL_RULES = {
     meaning:
       "After the faults end, a stream that stays open has a response to every lease renewal, and to every request that creates a watcher or cancels a running watcher. A progress request gets a response once the stream's watchers are synced.",
   },
+  "an idle member responds": {
+    meaning:
+      "After all other work has stopped, a member promptly responds to a write, a lease renewal and the requests of a watch, without later activity to wake it.",
+  },
   "every call ends": {
     meaning: "Every pending call returns or throws.",
   },

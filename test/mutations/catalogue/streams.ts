@@ -3,6 +3,7 @@
 import type { PlantedBug } from "../planted-bug.ts";
 
 const SESSION = "src/db/api/services/watch/watch-session.ts";
+const WATCHABLE = "src/db/mvcc/watch/watchable-store.ts";
 
 const BUGS: readonly Pick<PlantedBug, "name" | "does" | "patches" | "seed">[] = [
   {
@@ -35,6 +36,23 @@ const BUGS: readonly Pick<PlantedBug, "name" | "does" | "patches" | "seed">[] = 
         file: "src/db/api/services/lease-service.ts",
         find: "responses.send({ header, ID, TTL: BigInt(ttlSeconds) });",
         replace: "if (ttlSeconds > 0) responses.send({ header, ID, TTL: BigInt(ttlSeconds) });",
+      },
+    ],
+  },
+  {
+    name: "past-events-wait-for-write",
+    seed: 3,
+    does: "a watcher that starts at a past revision receives its events only after the next write",
+    patches: [
+      {
+        file: WATCHABLE,
+        find: "this.unsynced.add(watcher);\n      this.checkUnsynced();",
+        replace: "this.unsynced.add(watcher);",
+      },
+      {
+        file: WATCHABLE,
+        find: "const { events } = applied;",
+        replace: "const { events } = applied;\n    this.checkUnsynced();",
       },
     ],
   },
