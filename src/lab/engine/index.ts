@@ -2,6 +2,7 @@
 // simulated systems `full` and `join` are built on it. Start reading at run-seed.ts.
 
 export { failOnAssertion } from "./assertions.ts";
+export { restoreBackup, saveBackup } from "./disk/backups.ts";
 export type { DiskCondition, DiskTiming, FileChange } from "./disk/mount.ts";
 export { flipBit } from "./disk/mount.ts";
 export { VirtualFiles } from "./disk/virtual-files.ts";

@@ -74,6 +74,8 @@ export const EPISODE_KINDS = [
   "removed machines return",
   "a split member",
   "a second bootstrap",
+  "a lost quorum and --force-new-cluster",
+  "a lost quorum and a restore",
 ] as const;
 
 export type EpisodeKind = (typeof EPISODE_KINDS)[number];
@@ -110,6 +112,17 @@ const STARTS = [
   "waits: surplus",
   "waits: refused by the leader",
   "waits: no answer from the leader",
+] as const;
+
+/** See disaster-recovery.ts. */
+const RECOVERIES = [
+  "recoveries: restored on all members",
+  "recoveries: restored on a majority",
+  "recoveries: restored on one member",
+  "recoveries: from data that lacks acknowledged writes",
+  "recoveries: from a recovered cluster",
+  "recoveries: again from the same data",
+  "recoveries: faults",
 ] as const;
 
 const FAULTS = [
@@ -207,6 +220,7 @@ const COUNTER_NAMES = [
   ...INCIDENT_KINDS.map((kind) => `incidents: ${kind}` as const),
   ...EPISODE_KINDS.map((kind) => `episodes: ${kind}` as const),
   "episodes that hit several members",
+  ...RECOVERIES,
   ...STEPS.map((step) => `faults after ${step}` as const),
   ...EXCLUSIONS,
   "runs with an exclusion",
@@ -219,4 +233,12 @@ export type JoinCounts = Record<JoinCounterName, number>;
 
 export function emptyJoinCounts(): JoinCounts {
   return Object.fromEntries(COUNTER_NAMES.map((situation) => [situation, 0])) as JoinCounts;
+}
+
+/** Returns the counters that a batch also reports for each mode. Those that are zero are omitted. */
+export function countsByMode(counts: JoinCounts, { isAuto }: { readonly isAuto: boolean }): Record<string, number> {
+  const hasIncident = INCIDENT_KINDS.some((kind) => counts[`incidents: ${kind}`] > 0);
+  const reached = [...EXCLUSIONS, "runs with an exclusion" as const].filter((name) => counts[name] > 0);
+  const names = ["runs", ...(hasIncident ? ["runs with an incident"] : []), ...reached];
+  return Object.fromEntries(names.map((name) => [`[${isAuto ? "auto" : "default"} mode] ${name}`, 1]));
 }

@@ -1,8 +1,8 @@
 // The checkers' view of a host's data directory, whose files the production startup code writes. Also provides the
 // faults that corrupt or delete these files.
 import path from "node:path";
-import { assert, type MemberId } from "../../base/index.ts";
-import { identityText, type MemberIdentity, readIdentity, readProvisionalId } from "../../server/start/index.ts";
+import type { MemberId } from "../../base/index.ts";
+import { type MemberIdentity, readIdentity, readProvisionalId } from "../../server/start/index.ts";
 import { DATA_LAYOUT, VirtualFiles } from "../engine/index.ts";
 import type { Step } from "./coverage-counters.ts";
 import type { WatchedDisk } from "./watched-disk.ts";
@@ -48,7 +48,6 @@ const LOST_PATHS = {
 export const DATA_DIRECTORY = path.dirname(DATA_LAYOUT.member);
 
 const UNREADABLE = "{";
-const BACKUP_HASH = "0".repeat(64);
 
 export type PartialLoss = keyof typeof LOST_PATHS;
 
@@ -137,15 +136,6 @@ export class WatchedDirectory {
     if (this.identity === undefined) return;
     this.identity.rollbackTerm = knownInTerm;
     this.identity.detectedRollback = undefined;
-  }
-
-  /** Turns a newly bootstrapped single-member cluster into one that was restored from a backup of `clusterId`. */
-  markAsRestored(clusterId: bigint): void {
-    const identity = readIdentity(DATA_LAYOUT.identity, this.files);
-    assert(identity !== undefined, "the directory has a member");
-    this.files.write(DATA_LAYOUT.identity, identityText({ ...identity, backup: BACKUP_HASH, restoredFrom: clusterId }));
-    this.files.sync(DATA_LAYOUT.identity);
-    this.isSplit = true;
   }
 
   /** Resets the repair budget, as an operator would. */

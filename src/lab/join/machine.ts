@@ -3,9 +3,15 @@
 import type { Prng } from "../../base/index.ts";
 import { type Peer, peerClusterId, sharesUrl } from "../../db/join/index.ts";
 import type { ClusterMember } from "../../db/replica/index.ts";
-import type { MemberIdentity, ServerConfigError, UndecidedCause } from "../../server/start/index.ts";
+import {
+  type MemberIdentity,
+  readIdentity,
+  type ServerConfigError,
+  type UndecidedCause,
+} from "../../server/start/index.ts";
 import {
   aliasUrls,
+  DATA_LAYOUT,
   type DiskCondition,
   type DiskTiming,
   type Incarnation,
@@ -13,6 +19,7 @@ import {
   PEER_SECRET,
   type PeerNetwork,
   type RunTimeline,
+  restoreBackup,
   type ServerExit,
   type ServerProbe,
   type StartedMember,
@@ -31,9 +38,7 @@ const SHORT_LOGS = { snapshotCount: 4, keepEntries: 1, commitIntervalMs: 200 };
 const SYNC_MS_MAX = 5;
 const STALL = { chance: 0.3, msMax: 400 };
 
-/**
- * An operator error in the flags. "restore" bootstraps a single-member cluster, as restoring only this member would.
- */
+/** An operator error. "restore" restores a backup of the cluster as a single-member cluster, before the next start. */
 type OperatorError =
   | { readonly type: "force"; readonly despiteLeader: boolean }
   | { readonly type: "restore" }
@@ -53,6 +58,8 @@ export interface MachineContext {
   initialPeers(state: InitialCluster["state"]): readonly string[];
   /** Creates the observer for a starting process. */
   probe(machine: JoinMachine, incarnation: Incarnation): ServerProbe;
+  /** Returns a backup of the cluster, if it has data. */
+  saveBackup(): Uint8Array | undefined;
   /** Called when the machine's directory has a new identity. */
   onNewIdentity(machine: JoinMachine, identity: StoredIdentity): void;
   /** Called when the machine's server has refused to start. */
@@ -172,6 +179,15 @@ export class JoinMachine implements Peer {
     restart();
   }
 
+  /** Replaces the data directory as `keelson snapshot restore` does with `flags`. The server must be down. */
+  restore(backup: Uint8Array, flags: Partial<VirtualConfig>): void {
+    const files = restoreBackup(backup, { ...this.config(), ...flags });
+    const identity = readIdentity(DATA_LAYOUT.identity, files);
+    if (identity !== undefined) this.#context.foreignIds.add(peerClusterId(identity));
+    this.directory = new WatchedDirectory(files);
+    this.inspectDirectory();
+  }
+
   /** Updates `directory` from its files. A rule violation or a corrupt file fails the run. */
   inspectDirectory(): void {
     const { timeline } = this.#context;
@@ -187,6 +203,7 @@ export class JoinMachine implements Peer {
 
   #boot(incarnation: Incarnation): void {
     const { plan, peers, transportJudge } = this.#context;
+    if (this.operatorError?.type === "restore") this.#restoreAlone();
     this.initialPeers = this.#context.initialPeers(this.state);
     this.waitCause = undefined;
     const server = new VirtualServer(incarnation, {
@@ -211,6 +228,15 @@ export class JoinMachine implements Peer {
     server.run((why) => this.#onExit(why, incarnation.random));
   }
 
+  #restoreAlone(): void {
+    const backup = this.#context.saveBackup();
+    this.operatorError = undefined;
+    if (backup === undefined) return;
+    const initialCluster = [{ name: this.memberName, peerUrls: this.peerUrls }];
+    this.restore(backup, { initialCluster, initialClusterToken: `restore ${this.#context.timeline.queue.now}` });
+    this.directory.isSplit = true;
+  }
+
   #refreshedDirectory(): WatchedDirectory {
     this.inspectDirectory();
     return this.directory;
@@ -220,8 +246,7 @@ export class JoinMachine implements Peer {
     const { foreignIds, plan } = this.#context;
     const { operatorError, directory } = this;
     const id = peerClusterId(identity);
-    if (identity.forcing === true || (operatorError !== undefined && operatorError.type !== "force"))
-      foreignIds.add(id);
+    if (identity.forcing === true || operatorError?.type === "other cluster") foreignIds.add(id);
     if (identity.forcing === true && operatorError?.type === "force") directory.isSplit = !operatorError.despiteLeader;
     if (foreignIds.has(id)) return true;
     // The first member of a cluster that grew by hand bootstraps again if it loses its disk, even with the same IDs.
@@ -233,17 +258,11 @@ export class JoinMachine implements Peer {
 
   #mistakenFlags(): Partial<VirtualConfig> {
     const { operatorError, memberName, peerUrls } = this;
-    if (operatorError === undefined) return {};
+    if (operatorError === undefined || operatorError.type === "restore") return {};
     if (operatorError.type === "force")
       return { forceNewCluster: true, forceDespiteLeader: operatorError.despiteLeader };
-    const name = operatorError.type === "other cluster" && operatorError.differs === "name" ? "other" : memberName;
+    const name = operatorError.differs === "name" ? "other" : memberName;
     const alone = { name, initialCluster: [{ name, peerUrls }] };
-    if (operatorError.type === "restore")
-      return {
-        ...alone,
-        initialClusterState: "new",
-        initialClusterToken: `restore ${this.#context.timeline.queue.now}`,
-      };
     return operatorError.differs === "token"
       ? { ...alone, initialClusterToken: "other", isTokenExplicit: true }
       : alone;

@@ -24,10 +24,15 @@ const FAULT_KINDS = ["crash", "wipe", "partition", "remove", "add", "twin", "imp
 const KINDS_WITHOUT_AUTO: readonly JoinFaultKind[] = ["crash", "wipe", "partition", "impostor"];
 const INCIDENTS_WITHOUT_AUTO: readonly IncidentKind[] = ["a lone restore", "a forced member", "an older volume"];
 
-/** The fraction of runs with a last episode. It is higher without `auto`, because few runs have that mode. */
-const EPISODE_SHARES = { auto: 0.3, manual: 0.7 };
+/** Most clusters use the default mode, so more than half of the runs do. */
+const AUTO_SHARE = 0.45;
+/** The fraction of runs that end with the recovery of a lost cluster. */
+const RECOVERY_SHARE = 0.25;
+const RECOVERIES: readonly EpisodeKind[] = ["a lost quorum and --force-new-cluster", "a lost quorum and a restore"];
+/** The fraction of the other runs that have a last episode. */
+const EPISODE_SHARE = 0.5;
 /** With `auto`, a second cluster never has the IDs of the first. */
-const EPISODES_WITH_AUTO = EPISODE_KINDS.filter((kind) => kind !== "a second bootstrap");
+const EPISODES_WITH_AUTO = EPISODE_KINDS.filter((kind) => kind !== "a second bootstrap" && !RECOVERIES.includes(kind));
 const EPISODES_WITHOUT_AUTO: readonly EpisodeKind[] = [
   "restored volumes, the newest last",
   "restored volumes, all together",
@@ -92,13 +97,13 @@ export interface JoinPlan {
 
 /** Generates a random plan. If `hosts` is given, it fixes the number of hosts. */
 export function generateJoinPlan(random: Prng, hosts: number | undefined): JoinPlan {
-  const isAuto = random.chance(0.85);
+  const isAuto = random.chance(AUTO_SHARE);
   const mayLoseQuorum = isAuto && random.chance(0.2);
   // In a cluster of two, every loss costs the quorum.
   const fixed = hosts ?? (mayLoseQuorum && random.chance(0.4) ? 2 : undefined);
   const grows = fixed === undefined && random.chance(0.3);
   const sizes = grows ? randomGrowth(random, { isAuto }) : [randomSize(random, { fixed, isAuto })];
-  const isShort = !isAuto && !grows && random.chance(0.5);
+  const isShort = !isAuto && !grows && random.chance(0.25);
   const faultsMs =
     (sizes.at(-1)?.atMs ?? 0) + random.integer(isShort ? { from: 1000, to: 5000 } : { from: 8000, to: 14_000 });
   const kinds: JoinFaultKind[] = [
@@ -110,7 +115,7 @@ export function generateJoinPlan(random: Prng, hosts: number | undefined): JoinP
   );
   const wipesInitialMembers =
     isAuto && random.chance(sizes.some(({ hosts, initialPeers }) => hosts > initialPeers) ? 0.3 : 0.03);
-  const hasIncidents = !isShort && !mayLoseQuorum && !wipesInitialMembers && random.chance(isAuto ? 0.7 : 0.3);
+  const hasIncidents = !isShort && !mayLoseQuorum && !wipesInitialMembers && random.chance(0.7);
   const incidents = Array.from({ length: hasIncidents ? random.integer({ from: 1, to: 4 }) : 0 }, () => ({
     kind: random.pick(isAuto ? INCIDENT_KINDS : INCIDENTS_WITHOUT_AUTO),
     atMs: random.integer({ from: INCIDENTS.fromMs, to: faultsMs }),
@@ -144,7 +149,8 @@ export function generateJoinPlan(random: Prng, hosts: number | undefined): JoinP
 }
 
 function randomEpisode(random: Prng, { isAuto, grows }: { isAuto: boolean; grows: boolean }): EpisodeKind | undefined {
-  if (!random.chance(EPISODE_SHARES[isAuto ? "auto" : "manual"])) return undefined;
+  if (random.chance(RECOVERY_SHARE)) return random.pick(RECOVERIES);
+  if (!random.chance(EPISODE_SHARE)) return undefined;
   if (isAuto) return random.pick(EPISODES_WITH_AUTO);
   // An empty majority bootstraps only if it consists of initial members.
   if (random.chance(0.5)) return grows ? "a split member" : "a second bootstrap";

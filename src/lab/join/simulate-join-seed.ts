@@ -11,6 +11,7 @@ import { catchUncaught, Patches, RunTimeline, runExclusively, runUntilDone, with
 import { replayCommand, type SystemOptions, type SystemReport, violationFromError } from "../simulator/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../trace/index.ts";
 import { BadDisks } from "./bad-disks.ts";
+import { countsByMode } from "./coverage-counters.ts";
 import { playEpisodes } from "./episodes.ts";
 import { JoinFaults } from "./faults.ts";
 import { playLastEpisode } from "./last-episode.ts";
@@ -23,7 +24,7 @@ import { STRANGER } from "./stranger.ts";
 /** The polling interval at which `afterFaults` is resumed, in virtual time. */
 const POLL_INTERVAL_MS = 110;
 /** The virtual time limit of a run. It exceeds the sum of all phase timeouts. */
-const LIMIT_MS = 900_000;
+const LIMIT_MS = 1_800_000;
 
 export interface JoinOptions extends SystemOptions {
   /**
@@ -83,7 +84,7 @@ async function runAndCheck(
     virtualMs: queue.now,
     safetyMs: plan.faultsMs,
     events: queue.executedCount,
-    coverage: stage.counts,
+    coverage: { ...stage.counts, ...countsByMode(stage.counts, plan) },
     operations: stage.writes.begun,
     answered: stage.writes.acknowledged,
     traceHash: journal.hash,

@@ -10,6 +10,7 @@ import {
   PeerNetwork,
   type RunTimeline,
   type ServerProbe,
+  saveBackup,
   TransportJudge,
   VirtualNetwork,
   type VirtualProcess,
@@ -29,6 +30,8 @@ import { StoppedSides } from "./stopped-sides.ts";
 import { Stranger } from "./stranger.ts";
 
 const WRITE_EVERY_MS = 250;
+/** The range of `writtenKey`. */
+export const WRITTEN_KEYS = { key: encodeText("k0"), rangeEnd: encodeText("k:") };
 
 export class JoinStage implements MachineContext, ProbeContext {
   readonly timeline: RunTimeline;
@@ -105,6 +108,14 @@ export class JoinStage implements MachineContext, ProbeContext {
   probe(machine: JoinMachine, incarnation: Incarnation): ServerProbe {
     this.judge.recordBoot(machine);
     return new StartProbe(machine, incarnation, this).events;
+  }
+
+  /** Returns a backup of the member that has the longest log, or undefined if no member has started. */
+  saveBackup(): Uint8Array | undefined {
+    const lastIndexOn = ({ directory }: JoinMachine): number => directory.identity?.disk?.durable.log.lastIndex ?? 0;
+    const members = this.judge.clusters.at(-1)?.machinesWithData(this.machines) ?? [];
+    const [source] = members.filter(lastIndexOn).toSorted((one, other) => lastIndexOn(other) - lastIndexOn(one));
+    return source && saveBackup(source.directory.files, source.config());
   }
 
   onNewIdentity(machine: JoinMachine, identity: StoredIdentity): void {
@@ -189,7 +200,7 @@ export class JoinStage implements MachineContext, ProbeContext {
   #write({ server, member }: JoinMachine): void {
     if (server === undefined || member === undefined) return;
     const { writes, nowMs: beganMs } = this;
-    const key = `k${++writes.begun}`;
+    const key = writtenKey(++writes.begun);
     const put = async (): Promise<void> => {
       const result = await member.replicated.execute({
         type: "put",
@@ -202,6 +213,11 @@ export class JoinStage implements MachineContext, ProbeContext {
     };
     server.incarnation.deliver(() => void put().catch(() => undefined)); // only acknowledged writes are checked
   }
+}
+
+/** Each write has its own key, and stores that key as its value. */
+export function writtenKey(number: number): string {
+  return `k${number}`;
 }
 
 function hostNames(length = 0): readonly string[] {

@@ -103,6 +103,18 @@ export const JOIN_RULES = {
     meaning:
       "If a majority loses its disks and bootstraps a second cluster with the same IDs, the remaining members keep their data, and neither side affects the other. With the original disks, the first cluster continues with every acknowledged write.",
   },
+  "a lost cluster can be recovered": {
+    meaning:
+      "After `--force-new-cluster` or a restore, the cluster accepts writes and grows to its former size, even if members crash during the recovery.",
+  },
+  "a recovery keeps the surviving data": {
+    meaning:
+      "A recovered cluster has every acknowledged write that had reached the survivor or the backup, and no write that was sent to the lost cluster later.",
+  },
+  "a recovery repeats no revision": {
+    meaning:
+      "A recovered cluster serves only revisions above all earlier ones, and reports a read or a watch at an earlier revision as compacted.",
+  },
   "history never fills the quota": {
     meaning:
       "With `--auto-compaction-under-pressure`, no member raises NOSPACE while the current keys fit in the quota, unless a CORRUPT alarm has prevented compaction.",

@@ -4,6 +4,7 @@
 export { ServerConfigError } from "../config/config-error.ts";
 export type { StartConfig } from "../config/start-config.ts";
 export {
+  backupClusterOf,
   DirectoryChangedError,
   dataLayout,
   identityText,
@@ -14,6 +15,7 @@ export {
 export { ANNOUNCE_PATH, JOIN_PATH, type PeerAccess, requestJoin } from "../peers/index.ts";
 export type { StorageAdapters } from "../storage/storage-adapters.ts";
 export type { UndecidedCause } from "./auto-start.ts";
+export { firstIdentity } from "./bootstrap.ts";
 export { DataLossError, RemovedMemberError } from "./data-loss.ts";
 export { type OpenedMember, openMember } from "./open-member.ts";
 export { runAndRejoin } from "./rejoin.ts";

@@ -44,6 +44,20 @@ test("join simulation: members fail to start with a faulty release", () =>
 test("join simulation: removed machines that return wait instead of joining", () =>
   play("removed machines return", "waits: surplus"));
 
+for (const isAuto of [true, false]) {
+  const mode = isAuto ? "with" : "without";
+  test(`join simulation: a lost cluster is forced, and recovered again, ${mode} automatic membership`, () =>
+    reach(["recoveries: from a recovered cluster", "recoveries: faults"], {
+      isAuto,
+      lastEpisode: "a lost quorum and --force-new-cluster",
+    }));
+  test(`join simulation: a lost cluster is restored twice from one backup ${mode} automatic membership`, () =>
+    reach(["recoveries: again from the same data", "recoveries: from data that lacks acknowledged writes"], {
+      isAuto,
+      lastEpisode: "a lost quorum and a restore",
+    }));
+}
+
 test("join simulation: divergence is detected without automatic membership", () =>
   reach(["members that fork"], { isAuto: false, lastEpisode: "restored volumes, the newest last" }));
 

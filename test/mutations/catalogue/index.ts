@@ -26,6 +26,7 @@ import { logBugs } from "./logs.ts";
 import { wholeMemberBugs } from "./members.ts";
 import { membershipBugs } from "./memberships.ts";
 import { readBugs } from "./reads.ts";
+import { recoveryBugs } from "./recoveries.ts";
 import { replicationBugs } from "./replication.ts";
 import { shellBugs } from "./shells.ts";
 import { snapshotBugs } from "./snapshots.ts";
@@ -59,6 +60,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...blindTransportBugs,
   ...blindStartBugs,
   ...joinBugs,
+  ...recoveryBugs,
   ...fastPathBugs,
   ...guaranteeBugs,
   ...decisionBugs,

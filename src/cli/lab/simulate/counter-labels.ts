@@ -151,7 +151,8 @@ const LABELS: Readonly<Record<string, string>> = {
   "failed: candidate doesn't lead": "failed: election candidate is not the leader",
 };
 
-/** Returns the text to print for a counter, which is its name unless it has a label. */
-export function counterLabel(name: string): string {
-  return ownValue(LABELS, name) ?? name;
+/** Returns the text to print for a counter, which is its name unless it has a label. A "[group]" prefix is kept. */
+export function counterLabel(counter: string): string {
+  const name = counter.replace(/^\[.*?\] /, "");
+  return counter.slice(0, -name.length) + (ownValue(LABELS, name) ?? name);
 }

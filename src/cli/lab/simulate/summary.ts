@@ -151,16 +151,19 @@ function recoveryLines({ firstWrite, converged }: CampaignReport["totals"]): rea
   ];
 }
 
-/** Counters that are zero come last, where they are noticed. */
+/** Counters with a group, such as "[auto mode] runs", follow the others. Counters that are zero come last, where they are noticed. */
 function coverageLines({ totals }: CampaignReport, paint: Paint): readonly string[] {
   const counters = Object.entries(totals.coverage);
   const line = ([name, times]: readonly [string, number]) =>
     `${formatCount(times).padStart(15)}  ${counterLabel(name)}`;
   const unreached = counters.filter(([name, times]) => times === 0 && !unwantedSituations.some((one) => one === name));
-  const reached = counters.filter(([, times]) => times > 0);
+  const reached = counters.filter(([name, times]) => times > 0 && !name.startsWith("["));
+  // A run adds such a counter only if it reaches the situation, so their order depends on the seeds.
+  const grouped = counters.filter(([name]) => name.startsWith("[")).sort(([one], [other]) => (one < other ? -1 : 1));
   return [
     "reached, in all runs together:",
     ...reached.map(line),
+    ...grouped.map(line),
     ...(unreached.length === 0 ? [] : [paint("fair", "never reached, and therefore untested:")]),
     ...unreached.map((counter) => paint("fair", line(counter))),
   ];

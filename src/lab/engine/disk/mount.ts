@@ -114,7 +114,7 @@ export function mountStorage(
     },
     openLog(directory) {
       requireAlive(incarnation);
-      const { segments } = disk.openOpaque(path.join(directory, "segments"), LogFile);
+      const { segments } = logFileIn(disk, directory);
       const sync = (done: () => void): unknown => incarnation.after(pace.randomSyncMs(random), () => delay(done));
       return {
         list: () => segments.files.list(),
@@ -134,7 +134,7 @@ export function mountStorage(
     },
     openEngines(directory, { identity }) {
       requireAlive(incarnation);
-      const store = disk.openOpaque(path.join(directory, "engines"), StoreFile);
+      const store = storeFileIn(disk, directory);
       store.owner ??= identity.memberId;
       if (store.owner !== identity.memberId) throw new IncompatibleError(`${directory} belongs to another member`);
       const { engines } = store;
@@ -193,12 +193,22 @@ export function withFaultyRelease(adapters: StorageAdapters): StorageAdapters {
 
 /** Flips a bit in the header of a WAL segment. A flip elsewhere might hit unused bytes or an unsynced record. */
 export function flipBit(disk: VirtualFiles, logDirectory: string, random: Prng): void {
-  const { files } = disk.openOpaque(path.join(logDirectory, "segments"), LogFile).segments;
+  const { files } = logFileIn(disk, logDirectory).segments;
   const name = files.list().findLast((each) => each.endsWith(".wal")) ?? "";
   const bytes = files.read(name) ?? new Uint8Array(0);
   const at = random.integer({ from: 0, to: HEADER_BYTES - 1 });
   bytes[at] = (bytes[at] ?? 0) ^ (1 << random.integer({ from: 0, to: 7 }));
   files.put(name, bytes);
+}
+
+/** Returns the WAL in a directory, and creates it if it is missing. */
+export function logFileIn(disk: VirtualFiles, directory: string): LogFile {
+  return disk.openOpaque(path.join(directory, "segments"), LogFile);
+}
+
+/** Returns the store in a directory, and creates it if it is missing. */
+export function storeFileIn(disk: VirtualFiles, directory: string): StoreFile {
+  return disk.openOpaque(path.join(directory, "engines"), StoreFile);
 }
 
 class LogFile implements OpaqueFile {

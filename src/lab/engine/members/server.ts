@@ -31,7 +31,7 @@ import { type PeerNetwork, runtimeOn } from "../peers/peer-network.ts";
 import type { TransportJudge } from "../peers/transport-judge.ts";
 import { CLIENT_PORT, DATA_LAYOUT, type VirtualConfig } from "./config.ts";
 import { virtualHasher } from "./hasher.ts";
-import { putLocally } from "./local-calls.ts";
+import { type LocalCall, putLocally, readLocally } from "./local-calls.ts";
 
 export type ApiSettings = Pick<
   GrpcServerOptions,
@@ -133,9 +133,18 @@ export class VirtualServer {
 
   /** Sends a client's put to the running member, and reports whether the member has acknowledged it. */
   put(key: string, done: (isAcknowledged: boolean) => void): void {
+    this.#send(putLocally, key, done);
+  }
+
+  /** Like `put`, for a serializable read. */
+  read(key: string, done: (isServed: boolean) => void): void {
+    this.#send(readLocally, key, done);
+  }
+
+  #send(call: LocalCall, key: string, done: (isServed: boolean) => void): void {
     const { incarnation, member } = this;
     if (member === undefined) return;
-    const send = (): Promise<void> => putLocally(member.replicated, this.#apiHost, key).then(done);
+    const send = (): Promise<void> => call(member.replicated, this.#apiHost, key).then(done);
     incarnation.deliver(() => void send().catch((error) => incarnation.fail(error)));
   }
 
