@@ -79,14 +79,17 @@ export async function awaitFirstStart(
   if (verdict !== "begin") throw dataLossError(identityInCluster, verdict);
   // If the peers were restored from a backup, this member lacks the data, and must not form a majority with other empty
   // members. It therefore starts with only their addresses (`foundMembers`), and learns the membership from the leader.
-  if (restoredPeer !== undefined)
+  if (restoredPeer !== undefined) {
+    // A peer that has started in the same way lists no members until it has received the store.
+    const listed = [...answers.values()].find((answer) => answer?.members.length)?.members;
     return {
       ...identityInCluster,
       ...clusterOriginOf(restoredPeer),
       firstMembers: [],
-      foundMembers: restoredPeer.members.map(unstartedMember),
+      foundMembers: listed?.map(unstartedMember) ?? identityInCluster.firstMembers,
       catchingUp: true,
     };
+  }
   // If no peer has voted or stored an entry (all are "blank"), nothing is committed, and there is no need to catch up.
   const peerWithData = [...answers.values()].find((answer) => answer !== undefined && answer.isBlank !== true);
   if (peerWithData === undefined) return identity;

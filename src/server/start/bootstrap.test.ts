@@ -68,6 +68,17 @@ test("an initial member without data joins peers that were restored from a backu
   await assert.rejects(begin({ clientUrls: ["http://127.0.0.1:1"] }), /has already been bootstrapped/);
 });
 
+test("an initial member without data knows its restored peers, even if the responding peer has no data yet", async () => {
+  const backup = "ab".repeat(32);
+  const empty = { clusterId: deriveClusterId(ids, backup), backup, memberId: ids[1], isBlank: true, members: [] };
+  const options = { log: pino({ enabled: false }), onWaiting: () => undefined };
+  const { foundMembers } = await awaitFirstStart(config("unused"), options, { ask: () => Promise.resolve(empty) });
+  assert.deepEqual(
+    foundMembers.map(({ id }) => id),
+    ids,
+  );
+});
+
 test("an initial member without data reports that its peers belong to another cluster", async () => {
   const { promise: line, resolve } = Promise.withResolvers<string>();
   const other = { clusterId: 0xabcn, memberId: ids[1], isBlank: false, members: [] };
