@@ -10,7 +10,7 @@
 //
 // A crash at any point loses nothing, and leaves a complete file at the main name. A backup gets its second name
 // durably before the rename takes its first, and files are deleted only after the rename is durable.
-import { constants, lstatSync } from "node:fs";
+import { constants, lstatSync, statSync } from "node:fs";
 import { copyFile, link, readdir, rename, rm } from "node:fs/promises";
 import path from "node:path";
 import { isSystemError, messageOf } from "../base/index.ts";
@@ -33,12 +33,13 @@ export interface KeptBackup {
 }
 
 /**
- * Returns the backup at `file`, or undefined if there is nothing to lose: no file, or an empty one as mktemp creates.
- * Throws NotABackupError for anything else, including a link to an empty file, which /dev/stdout may be.
+ * Returns the backup at `file`, or undefined if there is nothing to lose: no file, a dangling link, or an empty file as
+ * mktemp creates. Throws NotABackupError for anything else, including a link to an empty file, which /dev/stdout may be.
  */
 export function backupToReplace(file: string): StoredBackup | undefined {
   const stats = lstatSync(file, { throwIfNoEntry: false });
   if (stats === undefined || (stats.isFile() && stats.size === 0)) return undefined;
+  if (stats.isSymbolicLink() && statSync(file, { throwIfNoEntry: false }) === undefined) return undefined;
   const advice = "so it was not replaced; choose another name, or move it away";
   let backup: StoredBackup | undefined;
   try {

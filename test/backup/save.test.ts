@@ -124,15 +124,19 @@ test("a file that is not a backup is never replaced, even if it appears during t
   }
 });
 
-test("a link is replaced only if it leads to a backup", async () => {
+test("a link is replaced only if it leads to a backup, or to nothing", async () => {
   const elsewhere = temporaryDirectory();
   writeFileSync(path.join(elsewhere, "empty"), "");
   mkdirSync(path.join(elsewhere, "directory"));
-  for (const name of ["empty", "directory", "missing"]) {
+  for (const name of ["empty", "directory"]) {
     const { file, save } = target();
     symlinkSync(path.join(elsewhere, name), file);
     await assert.rejects(save("a9"), /is not a backup/);
   }
+  const dangling = target();
+  symlinkSync(path.join(elsewhere, "missing"), dangling.file);
+  await dangling.save("a9");
+  assert.equal(dangling.contents(), "a9");
   const { file, save, contents } = target();
   writeFileSync(path.join(elsewhere, "backup"), backupOf("b5"));
   symlinkSync(path.join(elsewhere, "backup"), file);

@@ -237,7 +237,10 @@ describe("the manual", { skip: skipWithoutNamespaces(), concurrency: 2 }, () => 
       stat -c '%n %a' *`);
     assert.equal(listing.match(/\.db 600$/gm)?.length, 168);
     assert.match(listing, /^\D*1802/);
-    assert.match(await a.machine.run("keelson snapshot restore /var/backups/keelson"), /: 2 keys, revision 3\n$/);
+    assert.match(
+      await a.machine.run("keelson snapshot restore /var/backups/keelson"),
+      /: 2 keys, revision 1000000003\n$/,
+    );
   });
 
   // production.e2e.test.ts follows this section, with TLS and authentication.

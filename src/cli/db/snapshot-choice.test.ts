@@ -5,16 +5,23 @@ import type { Snapshot } from "./snapshot-retention.ts";
 
 /**
  * "1b<a@5" is a snapshot of cluster 1 with history b, restored from history a, at revision 5. "<?" is a restore from a
- * file without a history, "1@5" is from an earlier release, and "@5" is from etcd.
+ * file without a history, "1@5" is from an earlier release, and "@5" is from etcd. "1b!a@5" was forced from history a.
  */
 function snapshotOf(text: string): Snapshot {
   if (text === "damaged") return { file: text, bytes: 0, origin: text };
-  const [, cluster, history, source, digits] = /^(\d)?([a-f])?(?:<(.))?@(\d+)$/.exec(text) ?? assert.fail(text);
+  const [, cluster, history, root, source, digits] =
+    /^(\d)?([a-f])?(?:!(.))?(?:<(.))?@(\d+)$/.exec(text) ?? assert.fail(text);
   const idOf = (letter: string | undefined) => (letter === undefined ? undefined : BigInt(`0x${letter}`));
   const revision = Number(digits);
   if (cluster === undefined) return { file: text, bytes: 0, origin: "unknown", revision };
   const restoredHistory = source === "?" ? "unknown" : idOf(source);
-  const origin = { clusterId: BigInt(cluster), historyId: idOf(history), restoredHistory, revision } as const;
+  const origin = {
+    clusterId: BigInt(cluster),
+    historyId: idOf(history),
+    rootHistory: idOf(root),
+    restoredHistory,
+    revision,
+  } as const;
   return { file: text, bytes: 0, origin, revision };
 }
 
@@ -33,6 +40,9 @@ for (const [situation, oldestFirst, conflict] of [
   ["a restore of the empty replacement", "1a@9 1b@1 2c<b@101", "1a@9"],
   ["a copy of an unrelated cluster", "1a@9 2c<b@109", "1a@9"],
   ["a copy whose source keeps running", "1a@9 2b<a@109 1a@20 2b<a@110", "2b<a@109"],
+  ["two forcings", "1a@9 1b!a@109 1d!a@309", undefined],
+  ["a recovery and a forcing", "1a@9 2c!b<a@209", undefined],
+  ["the forcing of an empty replacement", "1a@9 1c!b@109", "1a@9"],
   ["an upgrade", "2@3 1@5 1a@9", undefined],
   ["a rollback", "1@5 1a@7 1@9", undefined],
   ["an upgrade and a recovery", "1@5 2b<a@109", undefined],

@@ -56,10 +56,12 @@ function findUnrelated(newest: BackupOrigin, series: readonly Snapshot[]): Snaps
   return undefined;
 }
 
-function descendsFrom(later: BackupOrigin, { clusterId, historyId }: BackupOrigin): boolean {
+function descendsFrom(later: BackupOrigin, { clusterId, historyId, rootHistory }: BackupOrigin): boolean {
   // After a rollback, or during an upgrade, a member of an earlier release may have written the later snapshot.
   if (later.historyId === undefined) return later.clusterId === clusterId;
-  return later.historyId === historyId || later.restoredHistory === historyId;
+  // Forcing continues a cluster's data, so all its histories since its bootstrap or restore count as one.
+  const isSameCluster = (later.rootHistory ?? later.historyId) === (rootHistory ?? historyId);
+  return isSameCluster || later.restoredHistory === historyId;
 }
 
 /** Whether the restore that began this history may have used one of these snapshots. */

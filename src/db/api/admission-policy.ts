@@ -70,6 +70,7 @@ export function decide(member: MemberState, call: CallState): Decision {
   // Such a call must not wait in its handler, because it was authorized while authentication was still off.
   if (mustAwaitHistory(member, call)) {
     if (lacksLeader && !mayAwaitLeader) return reject(noLeaderError(client, member));
+    if (method.kind === "bidi_stream") return WAIT; // some clients never open a watch again
     if (call.hasWaited) return reject(failoverError(client, method, { reason: undefined }));
     return { type: "wait", limitMs: HISTORY_WAIT_MS };
   }

@@ -17,8 +17,10 @@ export interface BackupSource {
   readonly historyTime?: number | undefined;
   /** Changes with --force-new-cluster, and when all voters have moved. See db/join/epoch.ts. */
   readonly epoch?: bigint | undefined;
-  /** The history that the cluster was restored or forced from, or "unknown" if the restored backup named none. */
+  /** Set if the cluster was restored from a backup: the history ID in that backup, or "unknown" if it had none. */
   readonly restoredHistory?: bigint | "unknown" | undefined;
+  /** Set if the cluster was forced: its history ID before the first forcing since its bootstrap or restore. */
+  readonly rootHistory?: bigint | undefined;
 }
 
 /** The cluster that wrote a backup, and its revision at that moment. */
@@ -33,10 +35,19 @@ export interface BackupTime {
 }
 
 export function originBucket(origin: BackupOrigin, time: BackupTime | undefined): BucketRows {
-  const { clusterId, epoch, historyId, historyTime, restoredHistory, revision } = origin;
+  const { clusterId, epoch, historyId, historyTime, restoredHistory, revision, rootHistory } = origin;
   const times = { timeOfCluster: time?.clusterMs, timeOfWall: time?.wallMs };
   // The rows of a bucket must be sorted by name.
-  const rows = Object.entries({ clusterId, epoch, historyId, historyTime, restoredHistory, revision, ...times })
+  const rows = Object.entries({
+    clusterId,
+    epoch,
+    historyId,
+    historyTime,
+    restoredHistory,
+    revision,
+    rootHistory,
+    ...times,
+  })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]): Row => [bytesOf(name), bytesOf(`${value}`)]);
   return { name: ORIGIN_BUCKET, rows };
@@ -62,6 +73,7 @@ export function originIn(read: ReadFile): BackupOrigin | undefined {
     epoch: optional("epoch"),
     restoredHistory: rows.get("restoredHistory") === "unknown" ? "unknown" : optional("restoredHistory"),
     revision: Number(required("revision")),
+    rootHistory: optional("rootHistory"),
   };
 }
 

@@ -79,7 +79,7 @@ test("restore rejects a revision too close to 2^53, including after --bump-revis
   );
   const high = backupAt(9e15 - 5);
   await assert.rejects(restore(directory, "a", high, { bumpRevision: 6 }), /--bump-revision must be at most 5$/);
-  assert.equal((await restore(directory, "a", high, { bumpRevision: 5 })).revision, 9e15 - 5);
+  assert.equal((await restore(directory, "a", high, { bumpRevision: 5 })).revision, 9e15);
 });
 
 test("a compressed or archived backup is rejected with its format, also with --skip-hash-check", async () => {

@@ -71,6 +71,8 @@ export async function requireNoOriginal(
   { identity, recorded }: { readonly identity: MemberIdentity; readonly recorded: RecordedMembership },
   ports: OwnAddressPorts,
 ): Promise<void> {
+  // A sole member that was restored, but has never run, begins a history of its own.
+  if (recorded.awaitsHistory && recorded.members.length === 1) return;
   const known = [recordedUrls(identity, recorded), identity.peerUrls ?? []];
   const left = [...new Set(known.filter((peerUrls) => !sharesUrl({ peerUrls }, { peerUrls: advertised })).flat())];
   const { hasDuplicate } = await callOwnUrls(left, { ...identity, historyId: recorded.historyId }, ports);

@@ -5,16 +5,23 @@ import { BcryptThreads, PASSWORD_BYTES_MAX } from "../../db/api/index.ts";
 import { readTextFile, SETTINGS_BYTES_MAX } from "../../platform/input/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
-import { dataLayout } from "../identity/index.ts";
+import { dataLayout, type MemberIdentity } from "../identity/index.ts";
 
-/** Throws ServerConfigError if a member with an empty directory could not use the file, before it waits for its peers. */
+/** Throws ServerConfigError if the file is unusable, before a member with an empty directory waits for its peers. */
 export function checkRootPassword(config: ServerConfig): void {
-  if (!existsSync(dataLayout(config).identity)) readRootPassword(config);
+  if (!existsSync(dataLayout(config).identity))
+    readRootPassword(config, { mayJoin: config.initialClusterState !== "new" });
 }
 
-/** Returns the password, or undefined without the flag. Throws ServerConfigError, which never quotes the file. */
-function readRootPassword({ rootPasswordFile: file }: Pick<ServerConfig, "rootPasswordFile">): string | undefined {
-  if (file === undefined) return undefined;
+/**
+ * Returns the password, or undefined without the flag. Throws ServerConfigError, which never quotes the file. A member
+ * that joins needs no file, because the operator may have deleted it after the bootstrap.
+ */
+function readRootPassword(
+  { rootPasswordFile: file }: ServerConfig,
+  { mayJoin }: { readonly mayJoin: boolean },
+): string | undefined {
+  if (file === undefined || (mayJoin && !existsSync(file))) return undefined;
   try {
     const password = readTextFile(file, { bytesMax: SETTINGS_BYTES_MAX, requiresEnd: true }).trim();
     if (password === "") throw new Error("it is empty");
@@ -29,8 +36,9 @@ function readRootPassword({ rootPasswordFile: file }: Pick<ServerConfig, "rootPa
 
 /** Like `readRootPassword`, but resolves with the password's bcrypt hash. */
 export async function hashRootPassword(
-  config: Pick<ServerConfig, "rootPasswordFile" | "bcryptCost">,
+  config: ServerConfig,
+  { catchingUp }: MemberIdentity,
 ): Promise<string | undefined> {
-  const password = readRootPassword(config);
+  const password = readRootPassword(config, { mayJoin: catchingUp === true });
   return password === undefined ? undefined : await new BcryptThreads().hash(password, config.bcryptCost);
 }

@@ -64,6 +64,7 @@ test("a restored cluster with a root password holds a read until it has begun, a
   first.start();
   await first.logs(/(re)?starting member/);
   const held = readLocally(first);
+  assert.equal((await fetch(`${first.clientUrl}/ui/leases`)).status, 503);
   await cluster.startMembers([cluster.member(1)]);
   assert.doesNotMatch(await held, /^200/);
   await first.ready();
@@ -83,7 +84,9 @@ test("a restored cluster with a root password holds a read until it has begun, a
   await using root = clientOf(first, { credentials: { user: "root", password: "pw\n" } });
   await root.auth.disable();
   rmSync(password);
-  await cluster.restart();
+  await Promise.all(cluster.members.map((member) => member.stop()));
+  first.addFlags("--force-new-cluster");
+  await cluster.startMembers([first]);
   assert.equal(await read(first, "key"), "secret");
 });
 

@@ -66,8 +66,7 @@ describe("a member whose log has diverged", { concurrency: 2 }, () => {
     // The printed commands must not reuse revisions that clients have seen on the other members.
     await runPrinted(c, "snapshot save", cluster.directory);
     const dataDir = `--data-dir=${path.join(cluster.directory, "restored")}`;
-    assert.match(await runPrinted(c, "snapshot restore", cluster.directory, dataDir), /revision 4\d\n/);
-    assert.doesNotMatch(c.log, /bump-revision/);
+    assert.match(await runPrinted(c, "snapshot restore", cluster.directory, dataDir), /revision 100000004\d/);
 
     c.addFlags("--force-new-cluster");
     await cluster.startMembers([c]);

@@ -1,10 +1,12 @@
 // Copied and rolled-back volumes without --initial-cluster-state=auto.
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
+import path from "node:path";
 import { describe, test } from "node:test";
 import { snapshotVolume, stopAll } from "../../support/cluster/accidents.ts";
-import { leaderFirst, read, seedsFlag, write } from "../../support/cluster/auto-cluster.ts";
+import { leaderFirst, read, seedsFlag, wipe, write } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
+import { runKeelson } from "../../support/run-program.ts";
 
 const THREE = { product: "keelson", size: 3, flags: ["--first-election-wait=0"] } as const;
 
@@ -29,6 +31,20 @@ describe("old volumes", { concurrency: 2 }, () => {
     assert.deepEqual(await Promise.all(staging.members.map((copy) => copy.ended())), [2, 2, 2]);
     for (const [at, { log }] of staging.members.entries())
       assert.match(log, new RegExp(`is a copy: member \\w+ is already running at ${production.member(at).peerUrl}`));
+  });
+
+  test("a second staging copy of one backup is no copied volume, although it has the same IDs", async () => {
+    await using one = await Cluster.start({ product: "keelson" });
+    await using other = await Cluster.create({ product: "keelson" });
+    const [first, second, file] = [one.member(0), other.member(0), path.join(one.directory, "backup.db")];
+    await write(first, "key");
+    await runKeelson(["snapshot", "save", file, `--endpoints=${one.endpoints}`]);
+    await wipe(first);
+    for (const { dataDir } of [first, second])
+      await runKeelson(["snapshot", "restore", file, ...first.flags, `--data-dir=${dataDir}`]);
+    await one.startMembers();
+    await other.startMembers();
+    assert.equal(await read(second, "key"), "1");
   });
 
   test("a member whose rollback was detected helps to elect only a complete log, also after a restart", async () => {

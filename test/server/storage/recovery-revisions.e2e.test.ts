@@ -87,7 +87,7 @@ test("after a restore, fencing tokens rise and a resumed watch fails, unless --b
     await cluster.startMembers();
     return output;
   };
-  assert.match(await restore(), /revision 3\n/);
+  assert.match(await restore(), /revision 1000000003\n/);
   await assertRevisionsRose(member, lastToken);
   const restoredToken = await writeAhead(member);
   await restore("--bump-revision=7", "--mark-compacted");

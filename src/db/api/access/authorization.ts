@@ -166,6 +166,8 @@ export async function requireUser(
   options: CallerOptions,
 ): Promise<Principal | undefined> {
   const { member } = options;
+  if (member.availability.awaits === "authentication")
+    throw new RpcError("unavailable", "the cluster has yet to elect its first leader, and to enable authentication");
   if (canSkipAuth(member)) return undefined;
   const metadata = (name: string): string | undefined => headers[name]?.toString();
   const call: Call = { requestBytes: 0, metadata, onCancel: () => undefined };

@@ -11,10 +11,12 @@
 // receives the store can complete.
 import type { ByteReader, ByteWriter } from "../../../base/index.ts";
 
-/** Where the data of a history comes from. Both fields are undefined after a bootstrap. */
+/** Where the data of a history comes from. All fields are undefined after a bootstrap. */
 export interface HistoryOrigin {
   /** The ID of the history that was restored or forced, if it had one. */
   readonly parent?: bigint | undefined;
+  /** Set by forcing: the last ancestor that began with a bootstrap or a restore. */
+  readonly root?: bigint | undefined;
   /** The last restore that the data went through. */
   readonly source?: RestoreSource | undefined;
 }
@@ -96,8 +98,8 @@ export function readRecovery(reader: ByteReader): Recovery {
   };
 }
 
-function writeOrigin(writer: ByteWriter, { parent, source }: HistoryOrigin): void {
-  writer.optional(parent, (id) => writer.int64(id));
+function writeOrigin(writer: ByteWriter, { parent, root, source }: HistoryOrigin): void {
+  for (const id of [parent, root]) writer.optional(id, (known) => writer.int64(known));
   writer.optional(source, ({ clusterId, historyId, token }) => {
     for (const id of [clusterId, historyId]) writer.optional(id, (known) => writer.int64(known));
     writer.optional(token, (text) => writer.text(text));
@@ -108,6 +110,7 @@ function readOrigin(reader: ByteReader): HistoryOrigin {
   const readId = (): bigint => reader.uint64AsBigInt();
   return {
     parent: reader.optional(readId),
+    root: reader.optional(readId),
     source: reader.optional(() => ({
       clusterId: reader.optional(readId),
       historyId: reader.optional(readId),

@@ -69,16 +69,15 @@ export class LeaderHistory {
     const { revision, compactRevision } = watchable.store;
     const beganAtMs = clocks.wallMsAt(now);
     // An earlier release left no `Recovery` in the directories that it restored.
-    const { parent, source } = recovery ?? this.settings.legacy ?? {};
+    const { parent, root, source } = recovery ?? this.settings.legacy ?? {};
     const keepsOldRevisions = recovery === undefined ? revision > Math.max(1, compactRevision) : recovery.bump === 0;
     const compactsByDefault =
       recovery?.kept?.compactsByDefault ?? (this.settings.compactsIfNew === true && !keepsOldRevisions);
-    const mayAddRoot = recovery?.kept === undefined && auth().users.length === 0;
     return {
       type: "begin-history",
-      history: { id: this.randomId, beganAtMs, parent, source, compactsByDefault },
+      history: { id: this.randomId, beganAtMs, parent, root, source, compactsByDefault },
       revision: recovery && firstRevision(recovery, { revision, wallMs: beganAtMs }),
-      rootPasswordHash: mayAddRoot ? this.settings.rootPasswordHash : undefined,
+      rootPasswordHash: cluster().mayAddRoot(auth()) ? this.settings.rootPasswordHash : undefined,
     };
   }
 
