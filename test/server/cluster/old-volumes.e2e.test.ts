@@ -60,7 +60,7 @@ describe("old volumes", { concurrency: 2 }, () => {
     await rolledBack.kill();
     rollBack();
     rolledBack.start();
-    await rolledBack.alive();
+    await rolledBack.logs(/restarting member.*restarting member/s);
     leader.signal("SIGCONT");
     await leader.logs("has lost its log");
     await leader.kill();
