@@ -72,7 +72,8 @@ export async function requireNoOriginal(
   ports: OwnAddressPorts,
 ): Promise<void> {
   // A sole member that was restored, but has never run, begins a history of its own.
-  if (recorded.awaitsHistory && recorded.members.length === 1) return;
+  const isAlone = recorded.members.length === 1 && recorded.members[0]?.id === identity.memberId;
+  if (recorded.awaitsHistory && isAlone) return;
   const known = [recordedUrls(identity, recorded), identity.peerUrls ?? []];
   const left = [...new Set(known.filter((peerUrls) => !sharesUrl({ peerUrls }, { peerUrls: advertised })).flat())];
   const { hasDuplicate } = await callOwnUrls(left, { ...identity, historyId: recorded.historyId }, ports);

@@ -5,23 +5,19 @@ import { BcryptThreads, PASSWORD_BYTES_MAX } from "../../db/api/index.ts";
 import { readTextFile, SETTINGS_BYTES_MAX } from "../../platform/input/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
-import { dataLayout, type MemberIdentity } from "../identity/index.ts";
+import { dataLayout } from "../identity/index.ts";
 
 /** Throws ServerConfigError if the file is unusable, before a member with an empty directory waits for its peers. */
 export function checkRootPassword(config: ServerConfig): void {
-  if (!existsSync(dataLayout(config).identity))
-    readRootPassword(config, { mayJoin: config.initialClusterState !== "new" });
+  if (!existsSync(dataLayout(config).identity)) readRootPassword(config);
 }
 
 /**
- * Returns the password, or undefined without the flag. Throws ServerConfigError, which never quotes the file. A member
- * that joins needs no file, because the operator may have deleted it after the bootstrap.
+ * Returns the password, or undefined without the flag. Throws ServerConfigError, which never quotes the file. Even a
+ * member that joins needs the file, because it can become the first leader.
  */
-function readRootPassword(
-  { rootPasswordFile: file }: ServerConfig,
-  { mayJoin }: { readonly mayJoin: boolean },
-): string | undefined {
-  if (file === undefined || (mayJoin && !existsSync(file))) return undefined;
+function readRootPassword({ rootPasswordFile: file }: ServerConfig): string | undefined {
+  if (file === undefined) return undefined;
   try {
     const password = readTextFile(file, { bytesMax: SETTINGS_BYTES_MAX, requiresEnd: true }).trim();
     if (password === "") throw new Error("it is empty");
@@ -35,10 +31,7 @@ function readRootPassword(
 }
 
 /** Like `readRootPassword`, but resolves with the password's bcrypt hash. */
-export async function hashRootPassword(
-  config: ServerConfig,
-  { catchingUp }: MemberIdentity,
-): Promise<string | undefined> {
-  const password = readRootPassword(config, { mayJoin: catchingUp === true });
+export async function hashRootPassword(config: ServerConfig): Promise<string | undefined> {
+  const password = readRootPassword(config);
   return password === undefined ? undefined : await new BcryptThreads().hash(password, config.bcryptCost);
 }

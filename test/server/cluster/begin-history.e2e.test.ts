@@ -104,6 +104,14 @@ test("an unusable root password is reported before anything is created, and is n
   }
 });
 
+test("a member that may join still needs the root password file, because it can become the first leader", async () => {
+  const flags = [`--data-dir=${temporaryDirectory()}`, `--peer-secret-file=${fileWith("0123456789abcdef".repeat(4))}`];
+  const missing = `--initial-root-password-file=${path.join(temporaryDirectory(), "missing")}`;
+  const { status, stderr } = await runKeelson(["serve", "--check", "--initial-cluster-state=auto", ...flags, missing]);
+  assert.equal(status, 2);
+  assert.match(stderr, /--initial-root-password-file .*no such file/);
+});
+
 test("one clock that is a day ahead neither repeats a job after a restart, nor sets a restored revision", async () => {
   await using cluster = await Cluster.start({ product: "keelson", size: 3 });
   const member = cluster.member(0);
