@@ -207,7 +207,7 @@ test(`every peer message type survives an encoding round trip (KEELSON_SEED=${se
     }),
     RUNS,
   );
-  assert.equal(seen.size, 18, "every type was tried");
+  assert.equal(seen.size, 19, "every type was tried");
 });
 
 test(`decodeMessage rejects truncated messages and trailing bytes without throwing (KEELSON_SEED=${seed})`, async () => {
