@@ -7,7 +7,6 @@
 // that ends before it, including its own. Every rightful leader has all committed entries (§5.4.3), so this prevents no
 // election in a cluster that has lost nothing.
 import type { LogIndex, Term } from "./entry.ts";
-import { warn } from "./logger.ts";
 import type { AppendEntries } from "./messages.ts";
 import type { Raft } from "./raft.ts";
 import type { KnownCommit } from "./state/voting-state.ts";
@@ -31,12 +30,10 @@ export function missingCommit({ voting: { knownCommit }, stateMachine: { log } }
   return isBefore({ index: log.lastIndex, term: log.lastTerm }, knownCommit) ? knownCommit : undefined;
 }
 
-/** Whether this node may support a candidate, possibly itself, whose log ends at `last`. Logs the reason if not. */
+/** Whether this node may support a candidate, possibly itself, whose log ends at `last`. */
 export function maySupportLog(raft: Raft, last: { readonly index: LogIndex; readonly term: Term }): boolean {
   const { knownCommit } = raft.voting;
-  if (knownCommit === undefined || !isBefore(last, knownCommit)) return true;
-  warn(raft, `lacks committed entry ${knownCommit.index}, and votes only for a member that has it`);
-  return false;
+  return knownCommit === undefined || !isBefore(last, knownCommit);
 }
 
 /** Compares two positions as an election does (§5.4.1). */

@@ -19,7 +19,10 @@ interface Saved extends Commit {
 
 interface CommitNoteParts {
   readonly replica: Pick<Replica, "missingCommit" | "noteCommit">;
-  readonly storage: Pick<MemberStorage, "notes" | "clusterId" | "epoch" | "memberId" | "isFirstStart">;
+  readonly storage: Pick<
+    MemberStorage,
+    "notes" | "clusterId" | "epoch" | "memberId" | "isFirstStart" | "needsCatchUp" | "recovered"
+  >;
   readonly clock: Pick<Clock, "now">;
   readonly log: Pick<EventLog, "warn">;
 }
@@ -33,6 +36,10 @@ export function restoreMissingCommit({ replica, storage, clock, log }: CommitNot
   if (found !== undefined && storage.isFirstStart) note.write({ owner, index: 0, term: 0 });
   else if (found?.owner === owner) replica.noteCommit({ index: found.index, term: found.term });
   let saved = replica.missingCommit;
+  if (saved !== undefined)
+    log.warn(`this member lacks committed entry ${saved.index}, and votes only for a member that has it`);
+  // The log of a member that has just joined lacks entries too, but it cannot have been rolled back.
+  if (storage.needsCatchUp && storage.recovered.created) return () => undefined;
   let savedAtMs = Number.NEGATIVE_INFINITY;
   return () => {
     const missing = replica.missingCommit;
