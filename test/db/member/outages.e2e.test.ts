@@ -29,7 +29,7 @@ const NOT_REPLICATING = { code: 14, details: /lacks committed entries/ };
 async function serveReadOnly(t: TestContext, ids: readonly bigint[]): Promise<string> {
   const clock = new RunClock();
   const firstMembers = ids.map((id) => ({ id, name: `m${id}`, peerUrls: [`http://m${id}:2380`], clientUrls: [] }));
-  const storage = new MemberDisk({ clusterId: 7n, memberId: 1n, firstMembers }).open({
+  const storage = new MemberDisk({ clusterId: 7n, memberId: 1n, firstMembers }).withHistory().open({
     clock,
     nonce: 1,
     storeBytes: () => 0,

@@ -8,9 +8,6 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { ApiServer, createApiHost } from "../../../src/db/api/index.ts";
 import { type MemberHost, startReadOnlyMember } from "../../../src/db/member/index.ts";
-import { Store } from "../../../src/db/mvcc/index.ts";
-import { ClusterState } from "../../../src/db/replica/cluster/cluster-state.ts";
-import { FIRST_ENGINE } from "../../../src/db/replica/index.ts";
 import { SERVE_DEFAULTS } from "../../../src/lab/engine/index.ts";
 import { RunClock } from "../../support/memory/clock.ts";
 import { MemberDisk } from "../../support/memory/disk.ts";
@@ -30,15 +27,7 @@ function startAmong(ids: readonly bigint[], api: MemberHost["api"], { hasBegun =
   const clock = new RunClock();
   const firstMembers = ids.map((id) => ({ id, name: `m${id}`, peerUrls: [`http://m${id}:2380`], clientUrls: [] }));
   const disk = new MemberDisk({ clusterId: 7n, memberId: 1n, firstMembers });
-  const storage = disk.open({ clock, nonce: 1, storeBytes: () => 0 });
-  if (hasBegun) {
-    const store = new Store(storage.engines.open(FIRST_ENGINE));
-    ClusterState.of(store).apply({
-      type: "begin-history",
-      history: { id: 1n, beganAtMs: 0, compactsByDefault: false },
-    });
-    store.commit(0);
-  }
+  const storage = (hasBegun ? disk.withHistory() : disk).open({ clock, nonce: 1, storeBytes: () => 0 });
   const config = { ...SERVE_DEFAULTS, name: "m1", advertiseClientUrls: [] };
   return { ...startReadOnlyMember(config, { clock, storage, api }), [Symbol.dispose]: () => storage[Symbol.dispose]() };
 }

@@ -1,6 +1,9 @@
 // The storage of an in-memory member, built on the simulator's files and engines. It persists across restarts.
 import type { Clock, MemberAttributes, MemberId } from "../../../src/base/index.ts";
 import type { MemberStorage } from "../../../src/db/member/index.ts";
+import { Store } from "../../../src/db/mvcc/index.ts";
+import { ClusterState } from "../../../src/db/replica/cluster/cluster-state.ts";
+import { FIRST_ENGINE } from "../../../src/db/replica/index.ts";
 import { Wal } from "../../../src/db/wal/index.ts";
 import { SEGMENT_BYTES, steppedLogDisk, withMaintenance } from "../../../src/lab/engine/disk/log-disk.ts";
 import { MachineDisk, MemoryEngines } from "../../../src/lab/simulator/index.ts";
@@ -36,6 +39,15 @@ export class MemberDisk {
 
   get isRemoved(): boolean {
     return this.#isRemoved;
+  }
+
+  /** Makes an empty disk look like that of a cluster that has run, for a member that will have no leader. */
+  withHistory(): this {
+    const store = new Store(this.#engines.open(FIRST_ENGINE));
+    const history = { id: 1n, beganAtMs: 0, compactsByDefault: false };
+    ClusterState.of(store).apply({ type: "begin-history", history });
+    store.commit(0);
+    return this;
   }
 
   /** Opens the log at startup. The engines flush in the background until the storage is disposed. */

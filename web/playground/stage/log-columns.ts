@@ -24,7 +24,7 @@ const GAP = 5;
 
 /** Whether the database wrote this entry for itself, to publish a member or to agree on a version. */
 export function isHousekeeping({ kind, text = "" }: Pick<TraceEntry, "kind" | "text">): boolean {
-  return kind === undefined && /^(member-publish|cluster-version|bootstrap|lease-checkpoint)/.test(text);
+  return kind === undefined && /^(member-publish|begin-history|bootstrap|lease-checkpoint)/.test(text);
 }
 
 /** Rewords a headline about a housekeeping entry in terms that a visitor understands. */
