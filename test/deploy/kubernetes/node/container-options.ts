@@ -1,6 +1,6 @@
 // The variables, arguments and mounts of a pod's container, from its spec and the objects that it refers to.
 import assert from "node:assert/strict";
-import { chmodSync, chownSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, mkdirSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { temporaryDirectory } from "../../../support/temporary-directory.ts";
 import type { ContainerOptions, Mount } from "../../image.ts";
@@ -100,14 +100,32 @@ async function directoryOf(pod: PodContext, name: string): Promise<string> {
   }
   const [content, { defaultMode }] =
     "secret" in volume
-      ? [await contentOf(pod, "secrets", { ...volume.secret, name: volume.secret.secretName }), volume.secret]
+      ? [await secretFiles(pod, volume.secret), volume.secret]
       : [await contentOf(pod, "configmaps", volume.configMap), volume.configMap];
   const directory = temporaryDirectory();
-  for (const [key, bytes] of content) {
-    writeFileSync(path.join(directory, key), bytes);
-    giveToGroup(path.join(directory, key), defaultMode | 0o440);
+  for (const [relativePath, bytes] of content) {
+    const file = path.join(directory, relativePath);
+    mkdirSync(path.dirname(file), { recursive: true });
+    writeFileSync(file, bytes);
+    giveToGroup(file, defaultMode | 0o440);
   }
   return giveToGroup(directory, 0o755);
+}
+
+/** The files of a secret volume by path: the keys that `items` lists, or else every key under its own name. */
+async function secretFiles(
+  pod: PodContext,
+  { secretName, items, optional }: Extract<PodSpec["volumes"][number], { secret: unknown }>["secret"],
+): Promise<ReadonlyMap<string, Buffer>> {
+  const content = await contentOf(pod, "secrets", { name: secretName, optional });
+  if (items.length === 0) return content;
+  const files = new Map<string, Buffer>();
+  for (const item of items) {
+    const bytes = content.get(item.key);
+    assert.ok(bytes !== undefined || optional, `secrets/${secretName} has no key ${item.key}`);
+    if (bytes !== undefined) files.set(item.path, bytes);
+  }
+  return files;
 }
 
 async function contentOf(

@@ -71,7 +71,12 @@ const volume = z.union([
   z.strictObject({ name: z.string(), emptyDir: z.strictObject({}) }),
   z.strictObject({
     name: z.string(),
-    secret: z.strictObject({ secretName: z.string(), defaultMode: z.number(), optional: z.boolean().default(false) }),
+    secret: z.strictObject({
+      secretName: z.string(),
+      items: z.array(z.strictObject({ key: z.string(), path: z.string() })).default([]),
+      defaultMode: z.number(),
+      optional: z.boolean().default(false),
+    }),
   }),
   z.strictObject({ name: z.string(), configMap: z.strictObject({ name: z.string(), defaultMode: z.number() }) }),
 ]);
