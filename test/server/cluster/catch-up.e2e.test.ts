@@ -1,4 +1,5 @@
-// A follower catches up from the leader's WAL, with bounded memory on both sides. The cluster can be rolled back meanwhile.
+// A follower catches up from the leader's WAL, with bounded memory on both sides. An unfinished upgrade can be
+// rolled back meanwhile.
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { test } from "node:test";
@@ -33,9 +34,11 @@ test("a follower replays a backlog that exceeds the chart's memory limit", {
   skip: skipWithoutCgroups(),
   timeout: TIMEOUT_MS,
 }, async (t) => {
-  const { leader, follower, link, write, catchUp, snapshots } = await duringTransfer(t, (members, resources) => {
-    const { directory } = resources.use(new MemoryCgroup(CHART_MEMORY_MIB * MIB));
-    members.follower.prefix = ["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', directory];
+  const { leader, follower, link, write, catchUp, snapshots } = await duringTransfer(t, {
+    prepare(members, resources) {
+      const { directory } = resources.use(new MemoryCgroup(CHART_MEMORY_MIB * MIB));
+      members.follower.prefix = ["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', directory];
+    },
   });
   const peaks = new Map([leader, follower].map((member) => [member, 0]));
   const sampler = setInterval(() => {
@@ -57,7 +60,8 @@ test("a follower replays a backlog that exceeds the chart's memory limit", {
 for (const phase of ["transfer", "replay"]) {
   const skip = skipWithout(LAST_RELEASE);
   test(`both members return to the last release after kill -9 during the ${phase}`, { skip }, async (t) => {
-    const { cluster, leader, follower, link, write, catchUp, snapshots } = await duringTransfer(t);
+    const old = checkOut(LAST_RELEASE);
+    const { leader, follower, link, write, catchUp, snapshots } = await duringTransfer(t, { createdBy: old });
     await write(80);
     if (phase === "replay") {
       link.bytesPerSecond = 4 * MIB;
@@ -67,8 +71,7 @@ for (const phase of ["transfer", "replay"]) {
     await Promise.all([leader.kill(), follower.kill()]);
 
     link.bytesPerSecond = Number.POSITIVE_INFINITY;
-    const old = checkOut(LAST_RELEASE);
-    for (const member of cluster.members) {
+    for (const member of [leader, follower]) {
       member.checkout = old;
       member.start();
     }

@@ -15,18 +15,24 @@ const WRITERS = 8;
 const TRICKLE_BYTES_PER_SECOND = 50_000;
 const STORE_MIB = 32;
 /** The timeouts allow for a busy machine. */
-const FLAGS = [`--max-log-bytes=${4 * MIB}`, "--election-timeout=5000"];
+const FLAGS = [`--max-log-bytes=${4 * MIB}`, "--election-timeout=5000", "--max-learners=2"];
 export const TIMEOUT_MS = 600_000;
 
-type Prepare = (
-  members: { leader: MemberProcess; follower: MemberProcess },
-  resources: AsyncDisposableStack,
-) => unknown;
+interface Options {
+  /** Runs before any member starts. */
+  prepare?(members: { leader: MemberProcess; follower: MemberProcess }, resources: AsyncDisposableStack): unknown;
+  /**
+   * The checkout of a release that creates the cluster before the leader is upgraded. A second learner, which never
+   * starts, keeps the cluster version from rising.
+   */
+  readonly createdBy?: string;
+}
 
 /** Starts a single member with some data, and a learner whose snapshot transfer has just begun on a very slow link. */
-export async function duringTransfer(t: TestContext, prepare: Prepare = () => undefined) {
+export async function duringTransfer(t: TestContext, { prepare, createdBy }: Options = {}) {
   const resources = new AsyncDisposableStack();
-  const cluster = await Cluster.create({ product: "keelson", size: 2, proxied: true, flags: FLAGS });
+  const size = createdBy === undefined ? 2 : 3;
+  const cluster = await Cluster.create({ product: "keelson", size, proxied: true, flags: FLAGS });
   const [leader, follower] = [cluster.member(0), cluster.member(1)];
   const connect = ({ clientUrl }: MemberProcess) =>
     new Client({ endpoints: [clientUrl], requestTimeoutMs: TIMEOUT_MS, dialKeepAliveTimeoutMs: TIMEOUT_MS });
@@ -35,7 +41,7 @@ export async function duringTransfer(t: TestContext, prepare: Prepare = () => un
     await Promise.all([client.close(), reader.close(), cluster.stop()]);
     await resources.disposeAsync();
   });
-  await prepare({ leader, follower }, resources);
+  await prepare?.({ leader, follower }, resources);
   const link = throttle(cluster.links ?? assert.fail(), 1, TRICKLE_BYTES_PER_SECOND);
   let puts = 0;
   /** The revision of each key's last acknowledged put. */
@@ -67,11 +73,18 @@ export async function duringTransfer(t: TestContext, prepare: Prepare = () => un
 
   leader.addFlags(`--initial-cluster=${leader.name}=${leader.peerUrl}`);
   follower.addFlags("--initial-cluster-state=existing");
+  if (createdBy !== undefined) {
+    leader.checkout = createdBy;
+    await cluster.startMembers([leader]);
+    await client.cluster.add([cluster.member(2).peerUrl], { isLearner: true });
+    await leader.stop();
+    leader.checkout = undefined;
+  }
   await cluster.startMembers([leader]);
   await write(STORE_MIB);
   await client.cluster.add([follower.peerUrl], { isLearner: true });
   follower.start();
   await follower.logs("started receiving a snapshot");
   const snapshots = () => follower.log.split("installed a snapshot from the leader").length - 1;
-  return { cluster, leader, follower, link, write, catchUp, snapshots };
+  return { leader, follower, link, write, catchUp, snapshots };
 }
