@@ -18,16 +18,27 @@ export function releasedCheckout(): Promise<string> {
 
 /** The options that run a container of the image `name`. */
 export async function withImage(name: string, options: ContainerOptions): Promise<ContainerOptions> {
-  const mounted = (source: string, target: string) => [...(options.mounts ?? []), { source, target, readOnly: true }];
+  const mounted = (sources: Readonly<Record<string, string>>) => [
+    ...(options.mounts ?? []),
+    ...Object.entries(sources).map(([target, source]) => ({ source, target, readOnly: true })),
+  ];
   switch (name) {
     case `keelson:${packageJson.version}`:
       return options;
     case "keelson:0.2.0": {
-      const programs = path.join(await releasedCheckout(), "dist", "programs");
-      return { ...options, mounts: mounted(programs, "/opt/keelson/dist/programs") };
+      const checkout = await releasedCheckout();
+      const mounts = mounted({
+        "/opt/keelson/dist/programs": path.join(checkout, "dist", "programs"),
+        "/opt/keelson/node_modules": path.join(checkout, "node_modules"), // the current image lacks lmdb
+      });
+      return { ...options, mounts };
     }
     case "docker.io/rclone/rclone:1.73.3":
-      return { ...options, entrypoint: ["rclone"], mounts: mounted(condaProgram("rclone"), "/usr/local/bin/rclone") };
+      return {
+        ...options,
+        entrypoint: ["rclone"],
+        mounts: mounted({ "/usr/local/bin/rclone": condaProgram("rclone") }),
+      };
     default:
       return assert.fail(`the nodes have no image ${name}`);
   }
