@@ -4,7 +4,7 @@ import type http from "node:http";
 import net from "node:net";
 import { TLSSocket } from "node:tls";
 import { PREFACE } from "../../protocol/http2/index.ts";
-import type { ClientMemory, MemoryAccount } from "./client-memory.ts";
+import type { ClientMemory, MemoryAccount } from "./memory/client-memory.ts";
 import type { ClientSocket } from "./client-socket.ts";
 import { gatewayPathOf } from "./gateway/gateway-paths.ts";
 import { JsonGateway } from "./gateway/json-gateway.ts";

@@ -1,7 +1,7 @@
 // A member's gRPC server, on connections that were accepted elsewhere. It opens no port, and uses the host's clock for
 // all timers.
 import { type Api, type CallLogs, createApi } from "./api.ts";
-import { ClientMemory, type MemoryLimits, type MemoryReport } from "./client-memory.ts";
+import { ClientMemory, type MemoryLimits, type MemoryReport } from "./memory/client-memory.ts";
 import type { ClientSocket, ConnectionObserver } from "./client-socket.ts";
 import { withMessageCounts } from "./counted-streams.ts";
 import type { ApiHost } from "./host.ts";

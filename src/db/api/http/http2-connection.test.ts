@@ -16,7 +16,7 @@ import {
   WatchResponseSchema,
 } from "../../../protocol/etcd/proto/index.ts";
 import { systemClock } from "../../adapters/index.ts";
-import { ClientMemory, type MemoryLimits } from "../client-memory.ts";
+import { ClientMemory, type MemoryLimits } from "../memory/client-memory.ts";
 import { createApiHost } from "../host.ts";
 import type { BoundMethod } from "../service.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";

@@ -9,7 +9,7 @@ import {
   type ServerStream,
   type StreamListener,
 } from "../../../protocol/http2/index.ts";
-import type { ClientMemory, MemoryAccount } from "../client-memory.ts";
+import type { ClientMemory, MemoryAccount } from "../memory/client-memory.ts";
 import { type ClientSocket, clientOf, failConnection } from "../client-socket.ts";
 import { type CallConnection, type GrpcOptions, openCall } from "../grpc/index.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";

@@ -7,7 +7,7 @@
 // Idea: reads wait while their connection uses more than its share, and the share shrinks as the memory fills. With
 // 128 MiB in all, one connection may leave 64 MiB unread; 20 such connections get 6 MiB each. A connection that has
 // read everything never waits.
-import { type ClientSocket, clientOf } from "./client-socket.ts";
+import { type ClientSocket, clientOf } from "../client-socket.ts";
 
 const SHARED_BYTES = 134_217_728;
 const BYTES_MAX = 268_435_456;
