@@ -1,0 +1,61 @@
+// No load stops a member: every RPC and HTTP route, with 1,000 callers, under a memory limit that the kernel enforces.
+//
+// The rows are in table.ts. Each reports the member's peak anonymous memory. To run one row:
+//
+//     node --test --test-name-pattern='^256 MiB: KV.Txn, read-only$' test/server/memory/every-call.e2e.test.ts
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { GATEWAY_PATHS } from "../../../src/db/api/gateway/gateway-paths.ts";
+import { METHODS } from "../../../src/db/api/index.ts";
+import { buildSiteIfStale } from "../../../src/platform/package/site/index.ts";
+import { ENDPOINT_PATHS } from "../../../src/server/http/endpoints.ts";
+import { UI_DATA_PATHS } from "../../../src/server/ui/serve-ui.ts";
+import { skipWithoutCgroups } from "../../deploy/cgroup.ts";
+import { LimitedMember } from "./limited-member.ts";
+import { MIB, runRow } from "./run-row.ts";
+import { ROWS } from "./table.ts";
+
+const LIMITS = { "256 MiB": 256 * MIB, "1 GiB": 1024 * MIB };
+const skip = skipWithoutCgroups();
+
+/** The member that the previous row left for the next. */
+let current: { readonly limitBytes: number; readonly member: LimitedMember } | undefined;
+
+after(discardMember);
+
+test("the table has a row for every RPC and HTTP route", () => {
+  const covered = new Set(ROWS.map((row) => (row.transport === "GET" ? row.name.slice("GET ".length) : row.path)));
+  const served = [...METHODS.map(({ path }) => path), ...GATEWAY_PATHS.keys(), ...ENDPOINT_PATHS, ...UI_DATA_PATHS];
+  assert.deepEqual(
+    served.filter((path) => !covered.has(path)),
+    [],
+  );
+  assert.equal(new Set(ROWS.map(({ name }) => name)).size, ROWS.length, "two rows have the same name");
+});
+
+for (const [limit, limitBytes] of Object.entries(LIMITS)) {
+  for (const row of ROWS) {
+    test(`${limit}: ${row.name}`, { skip }, async (t) => {
+      if (row.name.startsWith("GET /ui")) await buildSiteIfStale();
+      let isReusable = false;
+      try {
+        await runRow(t, await memberWith(limitBytes), row);
+        isReusable = row.destructive !== true;
+      } finally {
+        if (!isReusable) await discardMember();
+      }
+    });
+  }
+}
+
+async function memberWith(limitBytes: number): Promise<LimitedMember> {
+  if (current?.limitBytes !== limitBytes) await discardMember();
+  current ??= { limitBytes, member: await LimitedMember.start(limitBytes) };
+  return current.member;
+}
+
+async function discardMember(): Promise<void> {
+  const member = current?.member;
+  current = undefined;
+  await member?.[Symbol.asyncDispose]();
+}
