@@ -26,7 +26,7 @@ import { countRpcs } from "./metrics/rpc-metrics.ts";
 import { Monitoring, type MonitoringOptions } from "./monitoring.ts";
 import type { RefusalReport } from "./ports/listeners.ts";
 import { type ClientPorts, openPorts } from "./ports/ports.ts";
-import { memoryBudget } from "./process/memory-limit.ts";
+import { clientMemoryLimits } from "./process/memory-limit.ts";
 import { processHost } from "./process-host.ts";
 import { certificateUser, requireCertificates, Security } from "./tls/index.ts";
 import { serveUi } from "./ui/serve-ui.ts";
@@ -96,15 +96,12 @@ class ClientApi {
     const uiHandler: EndpointOptions["ui"] = ui === "off" ? undefined : (...exchange) => this.#servePage(...exchange);
     const rpcs = countRpcs(monitoring.metrics.registry, { extensive: config.extensiveMetrics });
     const closeObserver = closedConnectionLogger(log);
-    const { bufferBytes, storeBytes } = memoryBudget();
-    const sharedBytes = Math.max(bufferBytes, 2 * config.requestBytesMax);
     this.#server = new ApiServer({
       host: processHost,
-      clientMemory: { sharedBytes, bytesMax: 2 * sharedBytes },
+      clientMemory: clientMemoryLimits(config),
       limits: apiOptions({
         requestBytesMax: config.requestBytesMax,
         txnOperationsMax: config.txnOperationsMax,
-        memoryBytesMax: storeBytes,
         progressNotifyMs: config.watchProgressIntervalMs,
         electionTimeoutMs: config.electionTimeoutMs,
         bcryptCost: config.bcryptCost,
@@ -195,7 +192,7 @@ class ClientApi {
 }
 
 /** Logs the connections that this member closes. */
-function closedConnectionLogger(log: Logger): Pick<ClientObserver, "failed" | "closedUnread" | "closedUnfinished"> {
+function closedConnectionLogger(log: Logger): Pick<ClientObserver, "failed" | "closedUnread"> {
   return {
     failed(error, client) {
       const text = stackOf(error);
@@ -208,12 +205,6 @@ function closedConnectionLogger(log: Logger): Pick<ClientObserver, "failed" | "c
       log.warn(
         { client, bytes },
         "closed the client connection with the most unread responses: they use too much memory",
-      );
-    },
-    closedUnfinished(client, bytes) {
-      log.warn(
-        { client, bytes },
-        "closed the client connection with the most unfinished requests: they use too much memory",
       );
     },
   };

@@ -4,7 +4,6 @@ import type http from "node:http";
 import net from "node:net";
 import { TLSSocket } from "node:tls";
 import { PREFACE } from "../../protocol/http2/index.ts";
-import type { ClientMemory, MemoryAccount } from "./memory/client-memory.ts";
 import type { ClientSocket } from "./client-socket.ts";
 import { gatewayPathOf } from "./gateway/gateway-paths.ts";
 import { JsonGateway } from "./gateway/json-gateway.ts";
@@ -36,11 +35,15 @@ export class ApiServer extends GrpcServer {
     super(options);
     this.options = options;
     const { host, methods, messageBytesMax, headersMsMax, memory, observer } = this.http2;
-    this.gateway = new JsonGateway(methods, { host, messageBytesMax, callsMax: options.jsonCallsMax, observer });
-    const webSockets = new WebSocketGateway(this.gateway, { messageBytesMax });
-    const countBody = bodyCounter(memory.unfinished);
+    this.gateway = new JsonGateway(methods, {
+      host,
+      memory,
+      messageBytesMax,
+      callsMax: options.jsonCallsMax,
+      observer,
+    });
+    const webSockets = new WebSocketGateway(this.gateway, { memory, messageBytesMax });
     const trackRequest = (request: http.IncomingMessage): void => {
-      countBody(request);
       if (gatewayPathOf(request.url ?? "") !== undefined) observer?.calledOverHttp1?.(request.socket);
     };
     const serve = (request: http.IncomingMessage, response: http.ServerResponse): unknown => {
@@ -98,23 +101,6 @@ export class ApiServer extends GrpcServer {
   private isAdmitted(request: HttpRequest, response: HttpResponse): boolean {
     return this.options.admitHttp?.(request, response) !== false;
   }
-}
-
-/**
- * Returns a function that adds a `retain` method to an HTTP/1.1 request. The body reader calls that method to charge a
- * partly received body to `memory`, as is done for HTTP/2 requests.
- */
-function bodyCounter(memory: ClientMemory): (request: http.IncomingMessage) => void {
-  const accounts = new WeakMap<net.Socket, MemoryAccount>();
-  return (request) => {
-    const { socket } = request;
-    const retain = (bytes: number): void => {
-      const account = accounts.get(socket) ?? memory.open(socket);
-      accounts.set(socket, account);
-      memory.update(account, bytes);
-    };
-    Object.assign(request, { retain });
-  };
 }
 
 /** Whether the client has selected HTTP/2 through ALPN. */

@@ -1,22 +1,20 @@
 // A member's gRPC server, on connections that were accepted elsewhere. It opens no port, and uses the host's clock for
 // all timers.
 import { type Api, type CallLogs, createApi } from "./api.ts";
-import { ClientMemory, type MemoryLimits, type MemoryReport } from "./memory/client-memory.ts";
 import type { ClientSocket, ConnectionObserver } from "./client-socket.ts";
 import { withMessageCounts } from "./counted-streams.ts";
 import type { ApiHost } from "./host.ts";
 import type { HttpRequest, HttpResponse } from "./http/http-exchange.ts";
 import { Http2Connection, type Http2Options } from "./http/http2-connection.ts";
 import type { Member } from "./member.ts";
+import { ClientMemory, type MemoryLimits, type MemoryReport } from "./memory/index.ts";
 import { type ApiOptions, apiOptions, OVERHEAD_BYTES } from "./options.ts";
 import { Startup } from "./startup.ts";
 
 /** Events about clients, for the metrics and the log. */
 export interface ClientObserver extends ConnectionObserver {
-  /** A connection was closed because of its unread responses. */
+  /** A connection was closed to free the memory of its unread responses. */
   readonly closedUnread?: MemoryReport;
-  /** A connection was closed because of its unfinished requests. */
-  readonly closedUnfinished?: MemoryReport;
 }
 
 export interface GrpcServerOptions extends CallLogs {
@@ -27,8 +25,7 @@ export interface GrpcServerOptions extends CallLogs {
   readonly observer?: ClientObserver;
   /** Returns the user that the client's certificate names. */
   readonly certificateUser?: (socket: ClientSocket) => string | undefined;
-  /** Applies to unread responses, and separately to unfinished requests. */
-  readonly clientMemory?: MemoryLimits;
+  readonly clientMemory?: Partial<MemoryLimits>;
   /** Open calls per connection. Default: 10,000. */
   readonly streamsMax?: number;
   /**
@@ -67,10 +64,7 @@ export class GrpcServer {
       serveHttp: (request, response) => this.serveHttp(request, response),
       ...(streamsMax !== undefined && { streamsMax }),
       headersMsMax: options.handshakeMsMax ?? HANDSHAKE_MS_MAX,
-      memory: {
-        unread: new ClientMemory(clientMemory, observer?.closedUnread),
-        unfinished: new ClientMemory(clientMemory, observer?.closedUnfinished),
-      },
+      memory: new ClientMemory(host.clock, clientMemory, observer?.closedUnread),
       observer,
       certificateUser,
     };

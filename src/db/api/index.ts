@@ -19,6 +19,7 @@ export type { HttpRequest, HttpResponse } from "./http/http-exchange.ts";
 export { createHttpServer } from "./http/http-server.ts";
 export { LateError } from "./late-error.ts";
 export type { CompactionUrgency, Member, MemberAvailability, MemberDisk, MemberStatus, Outage } from "./member.ts";
+export type { MemoryLimits } from "./memory/index.ts";
 export { METHODS, type Method } from "./methods.ts";
 export { type ApiOptions, apiOptions } from "./options.ts";
 export { MemberRemovedError } from "./rejection.ts";

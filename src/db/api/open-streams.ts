@@ -48,6 +48,10 @@ class CancellableCall implements Call {
     return this.call.client;
   }
 
+  get memory(): Call["memory"] {
+    return this.call.memory;
+  }
+
   get principal(): Call["principal"] {
     return this.call.principal;
   }

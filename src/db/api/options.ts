@@ -10,8 +10,6 @@ export interface ApiOptions {
   readonly requestBytesMax: number;
   /** The maximum number of operations in each list of a transaction (--max-txn-ops). */
   readonly txnOperationsMax: number;
-  /** The memory limit of the store, from which the response limit of a read-only transaction is derived. */
-  readonly memoryBytesMax?: number;
   /** The minimum lease TTL. Shorter TTLs are raised to this value; see the function leaseTtlSecondsMin. */
   readonly leaseTtlSecondsMin: number;
   /** The interval of progress notifications for idle watchers that request them (--watch-progress-notify-interval). */

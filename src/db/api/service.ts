@@ -13,6 +13,7 @@ import type {
 } from "@bufbuild/protobuf";
 import { RpcError } from "../../protocol/etcd/index.ts";
 import type { Principal } from "../auth/index.ts";
+import type { RecordMemory, StreamMemory } from "../mvcc/index.ts";
 import type { CompactionUrgency } from "./member.ts";
 
 /** A call, as its handler sees it. */
@@ -28,6 +29,8 @@ export interface Call {
   readonly client?: string | undefined;
   /** The user named by the client's certificate, if it presented a valid one. Absent over JSON, as in etcd. */
   readonly certificateUser?: () => string | undefined;
+  /** Absent if the caller is not a client of the member, and so has no share of its memory. */
+  readonly memory?: ResponseMemory | undefined;
   /** The first value of a header, by its lower-case name. */
   metadata(name: string): string | undefined;
   /**
@@ -35,6 +38,14 @@ export interface Call {
    * happened, calls it immediately.
    */
   onCancel(listener: () => void): void;
+}
+
+/** A call's reservation in the budget for clients (memory/client-memory.ts). It ends with the call. */
+export interface ResponseMemory extends RecordMemory, StreamMemory {
+  /** Like `reserve`, for a response that is complete. A small one waits only for its own client. */
+  admitResponse(bytes: number): boolean;
+  /** Frees the reservation, and resolves with one of `bytes`. Rejects with RpcError if the call ends first. */
+  waitFor(bytes: number): Promise<void>;
 }
 
 /** The error of a call that its client has cancelled, with Go's text. */
@@ -171,7 +182,7 @@ interface AnyMethod {
   readonly output: DescMessage;
   /**
    * The method changes nothing, and its responses may be large. A transport that is short of memory may drop one, and
-   * call the handler again later.
+   * call the handler again later. A handler that returns Encoded has reserved the memory itself.
    */
   readonly isRepeatable: boolean;
   /**

@@ -22,6 +22,9 @@ export interface RangeSorter {
   finish(): Steps<readonly Version[]>;
 }
 
+/** The estimated memory of a version in a list that is being sorted. */
+export const VERSION_BYTES = 100;
+
 /** The estimated memory of a value that is being sorted, besides its bytes. */
 const VALUE_OVERHEAD_BYTES = 200;
 
@@ -40,8 +43,10 @@ export function sorterFor(state: StoreState, request: RangeRequest, budget: Step
   const smallest = new Smallest<Version>(context, (a, b) => context.sign * (a[field] - b[field]));
   return {
     *add(versions) {
+      const before = smallest.items.length;
       for (const version of versions) if (smallest.wants(version)) smallest.items.push(version);
       if (smallest.isFull) yield* smallest.sort();
+      budget.hold(VERSION_BYTES * (smallest.items.length - before));
     },
     finish: () => smallest.sort(),
   };
@@ -125,6 +130,8 @@ class ValueSorter implements RangeSorter {
   private bytes = 0;
   private largestBytes = 0;
   private runs: (readonly Version[])[] = [];
+  /** What the budget was last told. */
+  private heldBytes = 0;
 
   constructor(context: SortContext) {
     const { sign } = context;
@@ -189,6 +196,7 @@ class ValueSorter implements RangeSorter {
     const item = { version, value: new Uint8Array(value) }; // the record shares its buffer with others
     smallest.items.push(item);
     this.bytes += bytesOf(item);
+    this.report(this.bytes);
     this.largestBytes = Math.max(this.largestBytes, bytesOf(item));
     if (this.bytes > this.bytesMax) yield* this.endRun();
     else if (smallest.isFull) this.bytes = (yield* smallest.sort()).reduce((sum, kept) => sum + bytesOf(kept), 0);
@@ -197,15 +205,26 @@ class ValueSorter implements RangeSorter {
   *finish(): Steps<readonly Version[]> {
     yield* this.endRun();
     yield* this.mergeRuns();
+    this.report(0);
     return this.runs[0] ?? [];
+  }
+
+  /** Reports the memory of the runs, and `valueBytes`. */
+  private report(valueBytes: number): void {
+    const bytes = valueBytes + VERSION_BYTES * this.countInRuns();
+    this.context.budget.hold(bytes - this.heldBytes);
+    this.heldBytes = bytes;
+  }
+
+  private countInRuns(): number {
+    return this.runs.reduce((sum, { length }) => sum + length, 0);
   }
 
   private *endRun(): Steps<void> {
     this.runs.push((yield* this.smallest.sort()).map(({ version }) => version));
     this.smallest.items = [];
     this.bytes = 0;
-    const count = this.runs.reduce((sum, { length }) => sum + length, 0);
-    if (count >= 2 * this.context.limit) yield* this.mergeRuns();
+    if (this.countInRuns() >= 2 * this.context.limit) yield* this.mergeRuns();
   }
 
   /** Merges all runs into one. It takes several passes if one value of each run would not fit into the memory. */

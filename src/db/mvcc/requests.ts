@@ -27,7 +27,7 @@ export interface RangeRequest {
 export interface StoreRangeResult {
   /** The store's revision at the time of the read, for the response header. */
   readonly revision: number;
-  readonly kvs: readonly StoredKeyValue[];
+  readonly kvs: StoredKeyValue[];
   /** Whether the limit has excluded keys from the result. */
   readonly more: boolean;
   /** The number of keys in the range, regardless of limit and filters. */
@@ -90,7 +90,7 @@ export interface DeleteRangeRequest {
 export interface StoreDeleteResult {
   readonly revision: number;
   readonly deleted: number;
-  readonly prevKvs: readonly StoredKeyValue[];
+  readonly prevKvs: StoredKeyValue[];
 }
 
 /** A condition on one key, or with `rangeEnd` on all keys of a range. */

@@ -1,45 +1,48 @@
-// Limits the memory of the records in one response: the results of a transaction's ranges, and previous values
-// (prevKv).
+// Counts the memory of the records in one response: the results of a transaction's ranges, and previous values (prevKv).
 import type { StoredKeyValue } from "./key-value.ts";
 
 /** The estimated memory overhead of a record, excluding its key and value. */
 const RECORD_BYTES = 400;
-const RESPONSE_BYTES = { min: 16 * 1024 * 1024, max: 128 * 1024 * 1024 };
 
-/**
- * Returns the limit for a member whose store may use `memoryBytesMax`, or any amount if that is 0. Only very small
- * members get a lower limit, because a deletion whose response is cut loses the previous values.
- */
-export function responseBytesMaxFor(memoryBytesMax = 0): number {
-  const { min, max } = RESPONSE_BYTES;
-  return memoryBytesMax === 0 ? max : Math.max(min, Math.min(max, memoryBytesMax));
+/** The memory that a client's call may use for the records of a write. */
+export interface RecordMemory {
+  /** The limit of one response, even if it is the only one. */
+  readonly responseBytesMax: number;
+  /** Extends the call's reservation to `bytes`, ahead of work that can wait. Returns false if there is no room. */
+  reserveUrgently(bytes: number): boolean;
+}
+
+export function recordBytesOf({ key, value }: StoredKeyValue): number {
+  return key.length + value.length + RECORD_BYTES;
 }
 
 /**
- * Tracks the size of a response's records, and tells the store whether to read more of them. No records are read if no
- * client waits for the response (`isAnswered` is false), as on other members and during log replay. Reading also stops
- * at the limit. The command is then still executed, but its response is truncated.
+ * Tells the store whether to read more records. None are read if no client waits for the response (`isAnswered` is
+ * false), as on other members and during log replay. Reading also stops when `memory` has no room. The command is then
+ * still executed, but its response is cut.
  */
 export class ResponseRecords {
-  /** Whether the response has reached the limit, so that records may be missing from it. */
+  /** Whether records may be missing from the response. */
   isCut = false;
-  private bytesLeft: number;
+  private readonly isAnswered: boolean;
+  private readonly memory: RecordMemory | undefined;
+  private bytes = 0;
 
-  constructor({
-    isAnswered,
-    bytesMax = RESPONSE_BYTES.max,
-  }: { readonly isAnswered: boolean; readonly bytesMax?: number }) {
-    this.bytesLeft = isAnswered ? bytesMax : 0;
+  constructor({ isAnswered, memory }: { readonly isAnswered: boolean; readonly memory: RecordMemory | undefined }) {
+    this.isAnswered = isAnswered;
+    this.memory = memory;
   }
 
   /** Whether further records should be read for the response. */
   get areWanted(): boolean {
-    return this.bytesLeft > 0;
+    return this.isAnswered && !this.isCut;
   }
 
   /** Counts a record that was added to the response. */
-  add({ key, value }: StoredKeyValue): void {
-    this.bytesLeft -= key.length + value.length + RECORD_BYTES;
-    if (this.bytesLeft <= 0) this.isCut = true;
+  add(record: StoredKeyValue): void {
+    const { memory } = this;
+    if (memory === undefined || this.isCut) return;
+    this.bytes += recordBytesOf(record);
+    this.isCut = this.bytes >= memory.responseBytesMax || !memory.reserveUrgently(this.bytes);
   }
 }

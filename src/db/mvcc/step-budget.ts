@@ -15,14 +15,26 @@ export const STEP_UNITS = 30_000;
 /** The smaller budget of the first step, which runs immediately. It is enough for most requests. */
 const FIRST_STEP_UNITS = 5000;
 
+/** The memory that a read holds between its steps. */
+export interface MemoryMeter {
+  bytes: number;
+}
+
 /** Tracks the budget of the current step. All functions that work on one request share an instance. */
 export class StepBudget {
   private readonly stepUnits: number;
+  private readonly meter: MemoryMeter | undefined;
   private left: number;
 
-  constructor(stepUnits = STEP_UNITS) {
+  constructor(stepUnits = STEP_UNITS, meter?: MemoryMeter) {
+    this.meter = meter;
     this.stepUnits = stepUnits;
     this.left = Math.min(stepUnits, FIRST_STEP_UNITS);
+  }
+
+  /** Reports that the work holds `bytes` more, or fewer if negative. */
+  hold(bytes: number): void {
+    if (this.meter !== undefined) this.meter.bytes += bytes;
   }
 
   /** Charges for finished work. Returns true if that uses up the step's budget, in which case the caller must yield. */

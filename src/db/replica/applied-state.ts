@@ -4,7 +4,7 @@
 import type { MemberAttributes, Steps } from "../../base/index.ts";
 import { type Membership, members as nodesOf, type RaftNode } from "../../raft/index.ts";
 import { AuthState } from "../auth/index.ts";
-import { type Engine, previousBytesMaxFor, type Store, WatchableStore } from "../mvcc/index.ts";
+import { type Engine, type Store, WatchableStore } from "../mvcc/index.ts";
 import { ClusterState } from "./cluster/cluster-state.ts";
 import type { Self } from "./context.ts";
 import type { Engines } from "./engines.ts";
@@ -16,7 +16,7 @@ import { StateHashes } from "./state-hashes.ts";
 interface Parts extends Pick<ReplicaStorage, "engines" | "firstMembers" | "capacityBytes"> {
   readonly self: Self;
   readonly node: RaftNode;
-  readonly limits: Pick<ReplicaLimits, "watchStreamBytesMax" | "announcedEventsMax" | "memoryBytesMax">;
+  readonly limits: Pick<ReplicaLimits, "watchStreamBytesMax" | "announcedEventsMax">;
 }
 
 export class AppliedState {
@@ -35,12 +35,8 @@ export class AppliedState {
   private _isRemoved = false;
 
   constructor({ engine, store }: RecoveredStore, { self, node, firstMembers, ...parts }: Parts) {
-    const { watchStreamBytesMax: streamBytesMax, announcedEventsMax, memoryBytesMax } = parts.limits;
-    this.watchable = new WatchableStore(store, {
-      streamBytesMax,
-      announcedEventsMax,
-      previousBytesMax: previousBytesMaxFor(memoryBytesMax),
-    });
+    const { watchStreamBytesMax: streamBytesMax, announcedEventsMax } = parts.limits;
+    this.watchable = new WatchableStore(store, { streamBytesMax, announcedEventsMax });
     this.self = self;
     this.node = node;
     this.engines = parts.engines;

@@ -48,6 +48,11 @@ export class GrpcMessageReader {
     return undefined;
   }
 
+  /** Frees an incomplete message. Don't call `push` afterwards. */
+  discard(): void {
+    this.message = undefined;
+  }
+
   private readPrefix(bytes: Uint8Array, from: number): number {
     let at = from;
     for (; at < bytes.length && this.prefixBytes < PREFIX_BYTES; this.prefixBytes++) {

@@ -16,6 +16,7 @@ import {
   STORE_BYTES_MAX,
   softLimitBytes,
 } from "../../db/adapters/index.ts";
+import type { MemoryLimits } from "../../db/api/index.ts";
 import { STORE_SHARE, type StoreTooLargeError } from "../../db/replica/index.ts";
 import { ServerConfigError } from "../config/config-error.ts";
 import type { ServerConfig } from "../config/server-config.ts";
@@ -31,6 +32,7 @@ const RESERVED_DATA_BYTES = 832 * MIB;
 const STORE_BYTES_MIN = 32 * MIB;
 /** The maximum of `bufferBytes` and `writeBytes`. */
 const BUFFER_BYTES_MAX = 128 * MIB;
+const RESPONSE_BYTES = { min: 16 * MIB, max: 128 * MIB };
 /**
  * A store's file may be this many times as large as its rows: pages are partly filled, and old ones stay for their
  * readers.
@@ -112,6 +114,16 @@ export function memoryBudget(limits = processLimits()): MemoryBudget {
     bufferBytes: Math.floor(Math.min(BUFFER_BYTES_MAX, bufferBytes)),
     writeBytes: Math.floor(Math.min(BUFFER_BYTES_MAX, bufferBytes / 2)),
   };
+}
+
+/** The budget for clients. Only very small members limit one response further, because a cut deletion loses values. */
+export function clientMemoryLimits(
+  { requestBytesMax }: Pick<ServerConfig, "requestBytesMax">,
+  { bufferBytes, storeBytes } = memoryBudget(),
+): MemoryLimits {
+  const sharedBytes = Math.max(bufferBytes, 2 * requestBytesMax);
+  const responseBytesMax = Math.max(RESPONSE_BYTES.min, Math.min(RESPONSE_BYTES.max, storeBytes));
+  return { sharedBytes, bytesMax: 2 * sharedBytes, responseBytesMax };
 }
 
 /**

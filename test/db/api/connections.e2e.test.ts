@@ -66,14 +66,13 @@ for (const [what, head] of [
   ],
 ]) {
   test(`clients that never finish ${what} cannot exhaust the server's memory`, async () => {
-    const closedUnfinished = Promise.withResolvers<number>();
-    await using served = await serveMember({
-      observer: { closedUnfinished: (_client, bytes) => closedUnfinished.resolve(bytes) },
-    });
+    await using served = await serveMember();
     const [host, port] = served.address.split(":");
     const sockets = Array.from({ length: 100 }, () => net.connect(Number(port), host).on("error", () => undefined));
     for (const socket of sockets) socket.write(head + BODY, "latin1");
-    assert.ok((await closedUnfinished.promise) > BODY.length / 2);
+    const refusal = (socket: net.Socket) =>
+      new Promise((resolve) => socket.on("close", resolve).on("data", (text) => text.includes(" 429 ") && resolve(text)));
+    await Promise.race(sockets.map(refusal));
     for (const socket of sockets) socket.destroy();
   });
 }

@@ -238,18 +238,17 @@ test("HTTP/2 flow control applies backpressure to both responses and request bod
 });
 
 test("unfinished JSON request bodies over HTTP/2 cannot exhaust the server's memory", async () => {
-  const closedUnfinished = Promise.withResolvers<number>();
-  await using served = await serveMember({
-    observer: { closedUnfinished: (_client, bytes) => closedUnfinished.resolve(bytes) },
-  });
+  await using served = await serveMember();
+  const refusal = Promise.withResolvers<unknown>();
   using client = new Http2Client(served);
   const beginning = Buffer.from(`{"key":"${"A".repeat(4_000_000)}`);
   for (let count = 0; count < 80; count++) {
     const stream = client.open({ method: "POST", path: "/v3/kv/put" });
     stream.on("error", () => undefined);
+    stream.on("response", (headers) => refusal.resolve(headers[":status"]));
     stream.write(beginning);
   }
-  assert.ok((await closedUnfinished.promise) > 200_000_000);
+  assert.equal(await refusal.promise, 429);
 });
 
 test("a TLS client that negotiates h2 and then sends HTTP/1.1 gets a protocol error", async () => {

@@ -36,7 +36,7 @@ test("syncWatchers reads and encodes a bounded batch per call, shared among watc
   const encoder = new WatchEncoder();
   const encode = (events: readonly WatcherEvent[]) => {
     encoded.add(events);
-    return encoder.encodeChunks(events);
+    return runAllSteps(encoder.encodeChunks(events));
   };
   const streams = Array.from({ length: 20 }, () => watchable.openStream({ encode }));
   for (const stream of streams) stream.watch({ ...range, prevKv: true });
@@ -77,7 +77,7 @@ test("syncWatchers does not match every event against every single-key watcher",
 test("with many watchers of small ranges, a large revision is read once and few events remain unencoded", (t) => {
   const watchable = new WatchableStore(new Store(new MemoryEngine()), { streamBytesMax: 10_000 });
   fill(watchable);
-  const stream = watchable.openStream({ encode: (events) => new WatchEncoder().encodeChunks(events) });
+  const stream = watchable.openStream({ encode: (events) => runAllSteps(new WatchEncoder().encodeChunks(events)) });
   const prefixes = [...new Set(KEYS.map((key) => key.slice(0, -1)))];
   for (const prefix of prefixes) stream.watch({ key: bytes(prefix), rangeEnd: bytes(`${prefix}~`) });
   watchable.apply({ type: "delete-range", request: range });

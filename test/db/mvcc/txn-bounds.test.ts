@@ -79,22 +79,25 @@ test("an oversized Txn response is truncated, but the transaction is still execu
   const store = storeOf(1, Buffer.alloc(1_400_000));
   const ranges = Array.from({ length: 100 }, () => range);
   const request = { compare: [], success: [...ranges, put], failure: [] };
-  const { result }: Applied = store.apply({ type: "txn", request });
+  const memory = { responseBytesMax: 128 * 2 ** 20, reserveUrgently: () => true };
+  const { result }: Applied = store.apply({ type: "txn", request }, { memory });
   assert.ok(!isRefused(result) && result.type === "txn" && result.isCut === true);
   assert.equal(store.liveKeys, 2);
-  const steps = store.readTxn({ compare: [], success: ranges, failure: [] });
+  const steps = store.readTxn({ compare: [], success: ranges, failure: [] }, { bytesMax: memory.responseBytesMax });
   let step = steps.next();
   while (step.done !== true) step = steps.next();
   assert.deepEqual(step.value, { refused: "answer-too-large" });
 });
 
-test("a member with little memory limits responses to its store's memory", () => {
+test("a write's response is cut when its call has no room, and a read reports what it holds", () => {
   const store = storeOf(1, Buffer.alloc(1_000_000));
   const request = { compare: [], success: Array.from({ length: 40 }, () => range), failure: [] };
-  const isCut = (memoryBytesMax: number) => [
-    isRefused(runAllSteps(store.readTxn(request, memoryBytesMax))),
-    "isCut" in store.apply({ type: "txn", request }, { memoryBytesMax }).result,
-  ];
-  assert.deepEqual(isCut(32 * 2 ** 20), [true, true]);
-  assert.deepEqual(isCut(48 * 2 ** 20), [false, false]);
+  const isCut = (roomBytes: number) => {
+    const memory = { responseBytesMax: 2 ** 30, reserveUrgently: (bytes: number) => bytes <= roomBytes };
+    return "isCut" in store.apply({ type: "txn", request }, { memory }).result;
+  };
+  assert.deepEqual([isCut(39_000_000), isCut(41_000_000)], [true, false]);
+  const meter = { bytes: 0 };
+  assert.ok(!isRefused(runAllSteps(store.readTxn(request, { meter }))));
+  assert.equal(Math.round(meter.bytes / 1_000_000), 40);
 });

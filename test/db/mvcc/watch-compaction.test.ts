@@ -126,11 +126,12 @@ test(`watchers receive the same events and prevKv values for any announcedEvents
 for (const announcedEventsMax of [1, 100]) {
   const way = announcedEventsMax === 1 ? "from the history" : "immediately";
   test(`only a watcher whose previous values are too large is cancelled, if a revision is delivered ${way}`, () => {
-    const watchable = new WatchableStore(new Store(new MemoryEngine()), { announcedEventsMax, previousBytesMax: 10 });
-    for (let at = 0; at < 11; at++) watchable.apply(put(`logs/${at}`));
+    const watchable = new WatchableStore(new Store(new MemoryEngine()), { announcedEventsMax });
+    for (let at = 0; at < 11; at++) watchable.apply({ type: "put", request: { key: Buffer.from(`logs/${at}`), value: Buffer.alloc(1000) } });
+    const memory = { revisionBytesMax: 11_000, reserve: () => true, shrinkTo: () => undefined };
     const requests = [{ ...LOGS, prevKv: true }, { ...LOGS, key: Buffer.from("logs/1"), prevKv: true }, LOGS];
     const streams = requests.map((request) => {
-      const stream = watchable.openStream();
+      const stream = watchable.openStream({ memory });
       stream.watch(request);
       return stream;
     });

@@ -8,8 +8,8 @@ import type { Call } from "../service.ts";
 import { verifyJwt } from "./jwt.ts";
 import { verifyToken } from "./tokens.ts";
 
-/** The part of a call that identifies its user. */
-export type Caller = Pick<Call, "principal" | "metadata" | "certificateUser">;
+/** The part of a call that identifies its user, and its memory for the results of commands. */
+export type Caller = Pick<Call, "principal" | "metadata" | "certificateUser" | "memory">;
 
 export interface CallerOptions extends Pick<ApiOptions, "jwt" | "tokenExpiry"> {
   readonly member: Member;

@@ -7,6 +7,7 @@ import { RangeRequestSchema, RangeResponseSchema } from "../../../protocol/etcd/
 import { systemClock } from "../../adapters/index.ts";
 import { createApiHost } from "../host.ts";
 import { Encoded } from "../service.ts";
+import { ClientMemory } from "../memory/index.ts";
 import { JsonCall } from "./json-call.ts";
 
 /** A socket that completes every write immediately. */
@@ -35,7 +36,7 @@ function eagerCall(): { readonly call: JsonCall; readonly response: http.ServerR
     kind: "unary",
     handle: () => ({}),
   } as const;
-  return { call: new JsonCall(request, response, method, createApiHost(systemClock)), response };
+  return { call: new JsonCall(request, response, method, { host: createApiHost(systemClock), memory: new ClientMemory(systemClock) }), response };
 }
 
 test("the gateway writes one chunk of a large response per event loop iteration, even to a fast client", async () => {

@@ -9,6 +9,7 @@ import { drainWithTimeout } from "../drain-timeout.ts";
 import { isExpired, readTimeout } from "../grpc/index.ts";
 import { type ApiHost, DELAY_MS_MAX } from "../host.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
+import { CallMemory, type ClientMemory, TINY_REQUEST_BYTES, tooManyRequestsError } from "../memory/index.ts";
 import type { CompactionWait } from "../service.ts";
 import {
   type Answer,
@@ -33,6 +34,11 @@ const JSON_FACTOR = 2;
 /** A shorter text can't exceed the size limit, so its message isn't encoded to measure it. */
 const SMALL_CHARACTERS_MAX = 262_144;
 
+interface CallResources {
+  readonly host: ApiHost;
+  readonly memory: ClientMemory;
+}
+
 /** Implements a call and its response stream on top of an HTTP request and response. */
 export class JsonCall implements Call, Responses<AnyMessageInit> {
   private readonly request: HttpRequest;
@@ -44,10 +50,17 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
   private lastQueuedWrite: Promise<void> | undefined;
   /** Captured in the constructor, because a closed socket has no address. */
   readonly client: string | undefined;
+  /** The gateway must call `close` when the call has ended. */
+  readonly memory: CallMemory | undefined;
+  /** What `memory` counts for the text of the request. */
+  private heldBytes = 0;
+  /** What the connection's account counts for the response. */
+  private unreadBytes = 0;
   isCancelled = false;
   requestBytes = 0;
 
-  constructor(request: HttpRequest, response: HttpResponse, method: BoundMethod, host: ApiHost) {
+  constructor(request: HttpRequest, response: HttpResponse, method: BoundMethod, { host, memory }: CallResources) {
+    this.memory = request.socket && new CallMemory(memory, request.socket);
     this.host = host;
     this.request = request;
     this.response = response;
@@ -55,6 +68,7 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
     this.client = request.socket && clientOf(request.socket);
     response.on("close", () => {
       if (!response.writableFinished) this.cancel();
+      this.countUnread(-this.unreadBytes);
     });
   }
 
@@ -90,7 +104,31 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
 
   private cancel(): void {
     this.isCancelled = true;
+    this.memory?.close();
     for (const listener of this.cancelListeners.splice(0)) listener();
+  }
+
+  /** Counts the text of the request that is in memory. Throws RpcError if there is no room for it. */
+  holdText({ length }: string, { isIncomplete }: { readonly isIncomplete: boolean }): void {
+    const { memory } = this;
+    const change = length - this.heldBytes;
+    this.heldBytes = length;
+    if (length <= TINY_REQUEST_BYTES) memory?.countRequest(change);
+    else if (memory?.admitRequest(change) === false) throw tooManyRequestsError();
+    memory?.awaitData(isIncomplete && length > TINY_REQUEST_BYTES ? () => this.response.destroy() : undefined);
+  }
+
+  private countUnread(bytes: number): void {
+    const change = this.response.destroyed ? -this.unreadBytes : bytes;
+    this.unreadBytes += change;
+    this.memory?.account.add("unread", change);
+  }
+
+  /** Writes a part of the response, which counts as unread until the connection has taken it. */
+  writeText(text: string): void {
+    const { length } = text;
+    this.countUnread(length);
+    this.response.write(text, () => this.countUnread(-length));
   }
 
   /** Sets `requestBytes` to the message's size in protobuf. Throws RpcError if it is too large. */
@@ -122,9 +160,16 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
     const { output } = this.method;
     if (message instanceof Encoded) {
       const chunks = [...message.chunks]; // they may be read twice
-      this.queueLine(() => jsonChunks(output, chunks), message.release);
+      this.countUnread(message.length);
+      this.queueLine(
+        () => jsonChunks(output, chunks),
+        () => {
+          this.countUnread(-message.length);
+          message.release();
+        },
+      );
     } else if (this.lastQueuedWrite !== undefined) this.queueLine(() => [toJsonText(output, message)]);
-    else this.response.write(`{"result":${toJsonText(output, message)}}\n`);
+    else this.writeText(`{"result":${toJsonText(output, message)}}\n`);
   }
 
   /** Resolves when all queued lines are written, so that the response may be ended. */
@@ -175,7 +220,7 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
   private async writeToStream(chunks: Iterable<string>): Promise<void> {
     for (const chunk of chunks) {
       if (this.isCancelled) return;
-      this.response.write(chunk);
+      this.writeText(chunk);
       await this.host.scheduler.nextTurn();
       await this.waitForDrain();
     }
@@ -190,7 +235,7 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
       this.response.backlogBytes?.() ?? this.host.sendQueues.bytesOf(this.request.socket);
     const reader = compactionWait && { compactionWait, backlogBytes };
     for (const chunk of chunks) {
-      this.response.write(chunk);
+      this.writeText(chunk);
       await this.host.scheduler.nextTurn();
       await drainWithTimeout(this, this.host.clock, reader);
       if (this.isCancelled) return;
@@ -230,37 +275,32 @@ function tooLarge(bytes: number, bytesMax: number): RpcError {
   return new RpcError("resource-exhausted", `grpc: received message larger than max (${bytes} vs. ${bytesMax})`);
 }
 
-/** Reads the whole body. Rejects with RpcError if it is too long, or if the client disconnects. */
-export async function readBody(request: HttpRequest, messageBytesMax: number): Promise<string> {
+/** Reads the whole body. Rejects with RpcError if it is too long, if memory is short, or if the client disconnects. */
+export async function readBody(request: HttpRequest, call: JsonCall, messageBytesMax: number): Promise<string> {
   let text = "";
-  try {
-    for await (const chunk of decodeUtf8Chunks(request)) {
-      text += chunk;
-      request.retain?.(text.length);
-      if (text.length > JSON_FACTOR * messageBytesMax) throw tooLarge(text.length, messageBytesMax);
-    }
-    return text;
-  } finally {
-    request.retain?.(0);
+  for await (const chunk of decodeUtf8Chunks(request)) {
+    text += chunk;
+    if (text.length > JSON_FACTOR * messageBytesMax) throw tooLarge(text.length, messageBytesMax);
+    call.holdText(text, { isIncomplete: true });
   }
+  call.holdText(text, { isIncomplete: false });
+  return text;
 }
 
 /** Yields each JSON object of a request body as it arrives. */
 export async function* bodyObjects(
   request: HttpRequest,
+  call: JsonCall,
   messageBytesMax: number,
 ): AsyncGenerator<string, void, undefined> {
   const splitter = new ObjectSplitter();
-  try {
-    for await (const chunk of decodeUtf8Chunks(request)) {
-      yield* splitter.push(chunk);
-      request.retain?.(splitter.rest.length);
-      if (splitter.rest.length > JSON_FACTOR * messageBytesMax) throw tooLarge(splitter.rest.length, messageBytesMax);
-    }
-    if (splitter.rest.trim() !== "") yield splitter.rest; // the decoder will report the syntax error
-  } finally {
-    request.retain?.(0);
+  for await (const chunk of decodeUtf8Chunks(request)) {
+    call.memory?.awaitData(undefined); // the handler may take its time
+    yield* splitter.push(chunk);
+    if (splitter.rest.length > JSON_FACTOR * messageBytesMax) throw tooLarge(splitter.rest.length, messageBytesMax);
+    call.holdText(splitter.rest, { isIncomplete: true });
   }
+  if (splitter.rest.trim() !== "") yield splitter.rest; // the decoder will report the syntax error
 }
 
 async function* decodeUtf8Chunks(request: HttpRequest): AsyncGenerator<string, void, undefined> {

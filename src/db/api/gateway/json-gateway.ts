@@ -7,13 +7,14 @@ import type { ConnectionObserver } from "../client-socket.ts";
 import { NARROW_FIELDS_MAX } from "../field-limit.ts";
 import type { ApiHost } from "../host.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
+import type { ClientMemory } from "../memory/index.ts";
 import { DisconnectError } from "../rejection.ts";
 import { Semaphore } from "../semaphore.ts";
 import { type BoundMethod, Encoded } from "../service.ts";
 import { GATEWAY_PATHS, gatewayPathOf } from "./gateway-paths.ts";
 import { bodyObjects, JsonCall, readBody } from "./json-call.ts";
 import { jsonChunks } from "./json-chunks.ts";
-import { exceedsValueCount } from "./json-scanner.ts";
+import { countValues } from "./json-scanner.ts";
 import { fromJsonText, toJsonText } from "./json-text.ts";
 
 type Request = MessageShape<DescMessage>;
@@ -38,6 +39,7 @@ const HTTP_STATUSES: Readonly<Record<RpcCode, readonly [status: number, text: st
 
 export interface JsonGatewayOptions {
   readonly host: ApiHost;
+  readonly memory: ClientMemory;
   readonly messageBytesMax: number;
   /** The limit on concurrent calls across all clients. Further calls wait. Default: no limit. */
   readonly callsMax?: number | undefined;
@@ -78,7 +80,7 @@ export class JsonGateway {
     const { host, observer } = this.options;
     const startedAt = host.clock.now();
     observer?.started?.(method, undefined);
-    const call = new JsonCall(request, response, method, host);
+    const call = new JsonCall(request, response, method, this.options);
     let status = 0;
     try {
       await call.withDeadline(() =>
@@ -104,6 +106,7 @@ export class JsonGateway {
       await call.waitForQueuedLines();
       sendJson(response, httpStatus, body);
     }
+    call.memory?.close();
     request.resume(); // the connection is reusable once the rest of the request is read
     observer?.handled?.(method, status, host.clock.now() - startedAt);
   }
@@ -113,14 +116,14 @@ export class JsonGateway {
     call: JsonCall,
     { request, response }: Exchange,
   ): Promise<void> {
-    const message = await this.decode(method, await readBody(request, this.options.messageBytesMax), call);
-    const result = await method.handle(message as never, call);
+    const message = await this.decode(method, await readBody(request, call, this.options.messageBytesMax), call);
+    const result = await resultOf(method, message, call);
     try {
       if (call.isCancelled) return;
       response.writeHead(200, { "content-type": "application/json" });
       if (result instanceof Encoded) {
         await call.write(jsonChunks(method.output, result.chunks), result.compactionWait);
-      } else response.write(toJsonText(method.output, result));
+      } else call.writeText(result);
       response.end();
     } finally {
       if (result instanceof Encoded) result.release();
@@ -133,7 +136,7 @@ export class JsonGateway {
     { request, response }: Exchange,
   ): Promise<void> {
     if (method.kind === "server_stream") {
-      const message = await this.decode(method, await readBody(request, this.options.messageBytesMax), call);
+      const message = await this.decode(method, await readBody(request, call, this.options.messageBytesMax), call);
       await method.handle(message as never, call, call);
     } else {
       await method.handle(this.messages(method, request, call) as never, call, call);
@@ -147,18 +150,43 @@ export class JsonGateway {
   /** A client may send several requests, with pauses between them. */
   private async *messages(method: BoundMethod, request: HttpRequest, call: JsonCall): AsyncGenerator<Request> {
     const { scheduler } = this.options.host;
-    for await (const text of bodyObjects(request, this.options.messageBytesMax)) {
+    for await (const text of bodyObjects(request, call, this.options.messageBytesMax)) {
       if (!scheduler.hasTime()) await scheduler.nextTurn();
       if (call.isCancelled) return;
       yield this.decode(method, text, call);
+      call.memory?.releaseObjects();
     }
   }
 
   private async decode(method: BoundMethod, text: string, call: JsonCall): Promise<Request> {
-    if (exceedsValueCount(text, NARROW_FIELDS_MAX)) await method.checkCaller?.(call);
+    if (text.length > NARROW_FIELDS_MAX && countValues(text, NARROW_FIELDS_MAX) > NARROW_FIELDS_MAX) {
+      await method.checkCaller?.(call);
+      call.memory?.admitObjects((valuesMax) => countValues(text, valuesMax));
+    }
     const message = fromJsonText(method.input, text);
     call.setRequest(message, text.length, this.options.messageBytesMax);
     return message;
+  }
+}
+
+/** Calls a handler, and again later if its response may wait and there is no memory for it. */
+async function resultOf(
+  method: Extract<BoundMethod, { kind: "unary" }>,
+  message: Request,
+  call: JsonCall,
+): Promise<Encoded | string> {
+  const attempt = async (): Promise<Encoded | string | { readonly neededBytes: number }> => {
+    const result = await method.handle(message as never, call);
+    if (result instanceof Encoded) return result;
+    const text = toJsonText(method.output, result);
+    return method.isRepeatable && call.memory?.admitResponse(text.length) === false
+      ? { neededBytes: text.length }
+      : text;
+  };
+  for (;;) {
+    const outcome = await attempt();
+    if (outcome instanceof Encoded || typeof outcome === "string") return outcome;
+    await call.memory?.waitFor(outcome.neededBytes);
   }
 }
 

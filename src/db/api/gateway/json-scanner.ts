@@ -26,12 +26,11 @@ class Scanner {
   }
 }
 
-/** Stops scanning as soon as the limit is exceeded. */
-export function exceedsValueCount(text: string, valuesMax: number): boolean {
-  if (text.length <= valuesMax) return false;
+/** Stops scanning as soon as `valuesMax` is exceeded. */
+export function countValues(text: string, valuesMax: number): number {
   const scanner = new Scanner();
   for (let at = 0; at < text.length && scanner.values <= valuesMax; at++) scanner.read(text.charCodeAt(at));
-  return scanner.values > valuesMax;
+  return scanner.values;
 }
 
 /** Whether objects and lists are nested more than `depthMax` deep. */

@@ -8,6 +8,7 @@ import type { Socket } from "node:net";
 import { Readable, Writable } from "node:stream";
 import type { WebSocket } from "ws";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
+import { CallMemory, type ClientMemory } from "../memory/index.ts";
 import { gatewayPathOf } from "./gateway-paths.ts";
 import type { JsonGateway } from "./json-gateway.ts";
 
@@ -15,6 +16,9 @@ import type { JsonGateway } from "./json-gateway.ts";
 const TOKEN_PROTOCOL = "Bearer";
 /** Backpressure delays responses, but not pongs. A client that pings with this much unread is disconnected. */
 const UNREAD_BYTES_MAX = 16_777_216;
+
+/** A longer line is sent in several frames of one message, so that it is never in memory as a whole. */
+const FRAME_CHARACTERS = 262_144;
 
 /** Whether a request asks for a WebSocket at one of the gateway's paths. */
 export function isForWebSocket({ headers, url = "" }: http.IncomingMessage): boolean {
@@ -24,9 +28,14 @@ export function isForWebSocket({ headers, url = "" }: http.IncomingMessage): boo
 /** Opens WebSockets for the gateway. */
 export class WebSocketGateway {
   private readonly gateway: JsonGateway;
+  private readonly memory: ClientMemory;
   private readonly messageBytesMax: number;
 
-  constructor(gateway: JsonGateway, { messageBytesMax }: { readonly messageBytesMax: number }) {
+  constructor(
+    gateway: JsonGateway,
+    { memory, messageBytesMax }: { readonly memory: ClientMemory; readonly messageBytesMax: number },
+  ) {
+    this.memory = memory;
     this.gateway = gateway;
     this.messageBytesMax = messageBytesMax;
   }
@@ -47,10 +56,30 @@ export class WebSocketGateway {
     await new Promise((resolve) => {
       // ws calls back only after a valid handshake.
       handshake.handleUpgrade(request, socket, Buffer.alloc(0), (webSocket) => {
+        limitIncompleteMessages(webSocket, socket, new CallMemory(this.memory, socket));
         resolve(this.gateway.serve(new RequestOverSocket(webSocket, request), new ResponseOverSocket(webSocket)));
       });
     });
   }
+}
+
+/** Counts the message that is arriving. The connection ends if there is no room for it. */
+function limitIncompleteMessages(webSocket: WebSocket, socket: Socket, memory: CallMemory): void {
+  let heldBytes = 0;
+  // This runs before the listener of `ws`, which reports the end of a message.
+  socket.prependListener("data", ({ length }: Buffer) => {
+    if (!memory.admitRequest(length)) return webSocket.terminate();
+    heldBytes += length;
+    memory.awaitData(() => webSocket.terminate());
+  });
+  for (const complete of ["message", "ping", "pong"]) {
+    webSocket.on(complete, () => {
+      memory.countRequest(-heldBytes);
+      memory.awaitData(undefined);
+      heldBytes = 0;
+    });
+  }
+  socket.on("close", () => memory.close());
 }
 
 /** The messages of the client, as lines. */
@@ -60,19 +89,11 @@ class RequestOverSocket extends Readable implements HttpRequest {
   readonly headers: http.IncomingHttpHeaders;
   readonly socket: Socket;
   private readonly webSocket: WebSocket;
-  private readonly upgradeRequest: Pick<HttpRequest, "retain">;
-  /** Bytes of the incomplete WebSocket message. */
-  private messageBytes = 0;
-  /** Bytes of incomplete JSON from complete messages. */
-  private retainedBytes = 0;
 
-  constructor(socket: WebSocket, request: http.IncomingMessage & Pick<HttpRequest, "retain">) {
+  constructor(socket: WebSocket, request: http.IncomingMessage) {
     super();
     const { url, headers } = request;
     this.webSocket = socket;
-    this.upgradeRequest = request;
-    request.socket.on("data", (bytes) => this.updateRetainedBytes(this.messageBytes + bytes.length));
-    for (const complete of ["message", "ping", "pong"]) socket.on(complete, () => this.updateRetainedBytes(0));
     this.url = url;
     this.socket = request.socket;
     const token = tokenOf(headers);
@@ -85,16 +106,6 @@ class RequestOverSocket extends Readable implements HttpRequest {
 
   override _read(): void {
     this.webSocket.resume();
-  }
-
-  retain(bytes: number): void {
-    this.retainedBytes = bytes;
-    this.updateRetainedBytes(this.messageBytes);
-  }
-
-  private updateRetainedBytes(messageBytes: number): void {
-    this.messageBytes = messageBytes;
-    this.upgradeRequest.retain?.(messageBytes + this.retainedBytes);
   }
 }
 
@@ -135,7 +146,12 @@ class ResponseOverSocket extends Writable implements HttpResponse {
     const [end = "", ...others] = chunk.toString().split("\n");
     const lines = [this.line + end, ...others];
     this.line = lines.pop() ?? "";
-    if (lines.length === 0) return written();
+    if (lines.length === 0) {
+      if (this.line.length < FRAME_CHARACTERS) return written();
+      this.socket.send(this.line, { fin: false }, written);
+      this.line = "";
+      return;
+    }
     for (const line of lines.slice(0, -1)) this.socket.send(line);
     this.socket.send(lines.at(-1) ?? "", written);
   }

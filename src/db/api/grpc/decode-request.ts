@@ -40,20 +40,18 @@ export function decodeRequest<Schema extends DescMessage>(schema: Schema, bytes:
 }
 
 /**
- * Counts fields, known or not, at all levels. Stops at the limit, or at malformed bytes, where `decodeRequest` stops
- * too.
+ * Counts fields, known or not, at all levels. Stops above `fieldsMax`, or at malformed bytes, where `decodeRequest`
+ * stops too.
  */
-export function exceedsFieldCount(schema: DescMessage, bytes: Uint8Array, fieldsMax: number): boolean {
-  if (bytes.length <= fieldsMax) return false;
+export function countFields(schema: DescMessage, bytes: Uint8Array, fieldsMax: number): number {
+  const check = new WireCheck(bytes, fieldsMax);
   try {
-    new WireCheck(bytes, fieldsMax).message(shapeOf(schema), bytes.length, 0);
-    return false;
-  } catch (error) {
-    return error instanceof TooManyFields;
+    check.message(shapeOf(schema), bytes.length, 0);
+  } catch {
+    // `decodeRequest` reports malformed bytes
   }
+  return check.fields;
 }
-
-class TooManyFields extends Error {}
 
 function shapeOf(schema: DescMessage): Shape {
   const cached = shapes.get(schema);
@@ -82,11 +80,12 @@ function fieldOf(field: DescField): Field {
 class WireCheck {
   private readonly bytes: Uint8Array;
   private at = 0;
-  private fieldsLeft: number;
+  private readonly fieldsMax: number;
+  fields = 0;
 
   constructor(bytes: Uint8Array, fieldsMax: number) {
     this.bytes = bytes;
-    this.fieldsLeft = fieldsMax;
+    this.fieldsMax = fieldsMax;
   }
 
   message(shape: Shape, end: number, depth: number): void {
@@ -114,8 +113,8 @@ class WireCheck {
   }
 
   private count(fields: number): void {
-    this.fieldsLeft -= fields;
-    if (this.fieldsLeft < 0) throw new TooManyFields();
+    this.fields += fields;
+    if (this.fields > this.fieldsMax) throw new Error("too many fields");
   }
 
   private skip(wireType: number, end: number, depth: number): void {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { PassThrough } from "node:stream";
 import test from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { ManualClock } from "../../../../test/db/api/manual-clock.ts";
@@ -7,6 +8,7 @@ import { TxnRequestSchema, TxnResponseSchema } from "../../../protocol/etcd/prot
 import { ServerStream } from "../../../protocol/http2/index.ts";
 import { createApiHost } from "../host.ts";
 import { Encoded, UNCHUNKED_BYTES_MAX } from "../service.ts";
+import { CallMemory, ClientMemory } from "../memory/index.ts";
 import { GrpcCall } from "./grpc-call.ts";
 
 const OK = 0;
@@ -52,12 +54,10 @@ function startCall(
     ended: (status) => statuses.push(status),
     connection: {
       host: createApiHost(clock),
-      adjustHeldBytes: nothing,
+      openMemory: () => new CallMemory(new ClientMemory(clock), new PassThrough()),
       onResponseQueued: nothing,
       client: "",
       certificateUser: () => undefined,
-      isOverUnreadLimit: () => false,
-      whenUnderLimit: nothing,
       onInternalError: (error) => internalErrors.push(error),
     },
   });

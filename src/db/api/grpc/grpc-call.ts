@@ -15,6 +15,7 @@ import {
 import { drainWithTimeout } from "../drain-timeout.ts";
 import { NARROW_FIELDS_MAX } from "../field-limit.ts";
 import { type ApiHost, DELAY_MS_MAX } from "../host.ts";
+import { type CallMemory, TINY_REQUEST_BYTES, tooManyRequestsError } from "../memory/index.ts";
 import { NotCapableError } from "../rejection.ts";
 import {
   type Answer,
@@ -28,7 +29,7 @@ import {
   type Responses,
   UNCHUNKED_BYTES_MAX,
 } from "../service.ts";
-import { decodeRequest, exceedsFieldCount } from "./decode-request.ts";
+import { countFields, decodeRequest } from "./decode-request.ts";
 import { OK_TRAILERS, RESPONSE_HEADERS, statusTrailers } from "./header-blocks.ts";
 import { RequestQueue } from "./request-queue.ts";
 
@@ -50,16 +51,12 @@ export interface GrpcCallOptions {
 /** The connection operations that a call needs. */
 export interface CallConnection {
   readonly host: ApiHost;
-  /** Adjusts the memory counted for unfinished requests. */
-  adjustHeldBytes(change: number): void;
-  /** Reports that a stream has queued response data, which counts towards the unread limit. */
+  /** Returns the memory for a new call. */
+  openMemory(): CallMemory;
+  /** Reports that a stream has queued response data, which counts as unread. */
   onResponseQueued(): void;
-  /** Whether the client has too many unread responses, so that reads must wait. */
-  isOverUnreadLimit(): boolean;
   /** Resolves with the bytes in the kernel's send queue if the socket is congested, and otherwise with 0. */
   congestedBytes?(): Promise<number>;
-  /** Calls `resume` when the client has read more. */
-  whenUnderLimit(resume: () => void): void;
   /** Closes the connection after an internal error that isn't the outcome of a call. */
   onInternalError(error: unknown): void;
   /** See Call.client. */
@@ -90,10 +87,13 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
   private delayedStatus: Timer | undefined;
   private readonly requests: RequestQueue | undefined;
   private singleRequest: Uint8Array | undefined;
+  /** What `memory` counts for the messages that the handler has not received, or is still answering. */
   private heldBytes = 0;
+  private largestMessageBytes = 0;
   private cancelListeners: (() => void)[] = [];
   private drainListeners: (() => void)[] = [];
   private state: "receiving" | "responding" | "over" = "receiving";
+  readonly memory: CallMemory;
   requestBytes = 0;
 
   constructor(stream: ServerStream, options: GrpcCallOptions) {
@@ -105,6 +105,7 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
     this.reader = new GrpcMessageReader(messageBytesMax);
     this.onEnded = ended;
     this.connection = connection;
+    this.memory = connection.openMemory();
     if (timeoutMs !== undefined && timeoutMs <= DELAY_MS_MAX) {
       this.deadline = connection.host.clock.after(timeoutMs, () => this.expire());
     }
@@ -140,6 +141,7 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
     if (this.state === "over") return;
     const fault = this.reader.push(bytes, (message) => this.received(message));
     this.updateHeldBytes();
+    this.awaitData(this.reader.isWithinMessage || this.singleRequest !== undefined);
     if (fault === undefined) return;
     if (fault.fault === "compressed") {
       this.fail(new RpcError("internal", "grpc: compressed flag set with identity or empty encoding"));
@@ -155,7 +157,7 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
     if (this.requests !== undefined) return;
     const message = this.singleRequest;
     this.singleRequest = undefined;
-    this.setHeldBytes(0);
+    this.awaitData(false);
     if (message === undefined) this.fail(new RpcError("internal", "the call ended without a request"));
     else if (this.hasManyFields(message)) void this.checkCallerAndAnswer(message);
     else this.answer(message);
@@ -207,24 +209,32 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
     return this.metadata("user-agent")?.includes("grpc-go/") === true;
   }
 
+  /** Counts the received bytes, or rejects the call if there is no room for them. */
   private updateHeldBytes(): void {
-    if (this.isOver) return;
-    this.setHeldBytes(this.reader.heldBytes + (this.singleRequest?.length ?? 0) + (this.requests?.heldBytes ?? 0));
+    const bytes = this.reader.heldBytes + (this.singleRequest?.length ?? 0) + (this.requests?.heldBytes ?? 0);
+    const change = bytes - this.heldBytes;
+    this.heldBytes = bytes;
+    if (this.isTiny) this.memory.countRequest(change);
+    else if (!this.memory.admitRequest(change)) this.fail(tooManyRequestsError());
   }
 
-  private setHeldBytes(bytes: number): void {
-    this.connection.adjustHeldBytes(bytes - this.heldBytes);
-    this.heldBytes = bytes;
+  private awaitData(isIncomplete: boolean): void {
+    if (!this.isTiny) this.memory.awaitData(isIncomplete ? () => this.fail(tooManyRequestsError()) : undefined);
+  }
+
+  private get isTiny(): boolean {
+    return Math.max(this.largestMessageBytes, this.reader.heldBytes) <= TINY_REQUEST_BYTES;
   }
 
   private received(message: Uint8Array): void {
     if (this.state === "over") return;
     if (this.requestBytes === 0) this.requestBytes = message.length;
+    this.largestMessageBytes = Math.max(this.largestMessageBytes, message.length);
     if (this.requests === undefined) {
       if (this.singleRequest === undefined) this.singleRequest = message;
       else this.fail(new RpcError("internal", "the call has more than one request"));
     } else if (!this.requests.push(message)) {
-      this.fail(new RpcError("resource-exhausted", "etcdserver: too many requests"));
+      this.fail(tooManyRequestsError());
     }
   }
 
@@ -233,21 +243,29 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
     const { scheduler } = this.connection.host;
     for await (const message of messages) {
       if (!scheduler.hasTime()) await scheduler.nextTurn();
-      if (this.hasManyFields(message)) await this.method.checkCaller?.(this);
-      this.updateHeldBytes();
+      if (this.hasManyFields(message)) await this.admitWideRequest(message);
       const request = this.isOver ? undefined : this.decodeOrFail(message);
       if (request === undefined) return;
       yield request;
+      this.memory.releaseObjects();
+      this.updateHeldBytes();
     }
   }
 
   private hasManyFields(message: Uint8Array): boolean {
-    return exceedsFieldCount(this.method.input, message, NARROW_FIELDS_MAX);
+    const fieldsMax = NARROW_FIELDS_MAX;
+    return message.length > fieldsMax && countFields(this.method.input, message, fieldsMax) > fieldsMax;
+  }
+
+  /** Rejects with RpcError if the caller may not send the request, or if there is no memory to decode it. */
+  private async admitWideRequest(message: Uint8Array): Promise<void> {
+    await this.method.checkCaller?.(this);
+    this.memory.admitObjects((fieldsMax) => countFields(this.method.input, message, fieldsMax));
   }
 
   private async checkCallerAndAnswer(message: Uint8Array): Promise<void> {
     try {
-      await this.method.checkCaller?.(this);
+      await this.admitWideRequest(message);
       this.answer(message);
     } catch (error) {
       this.fail(error);
@@ -256,7 +274,7 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
 
   private answer(message: Uint8Array): void {
     const method = this.method;
-    if (this.state === "over" || this.deferIfOverLimit(message)) return;
+    if (this.state === "over") return;
     const request = this.decodeOrFail(message);
     if (request === undefined) return;
     if (method.kind === "server_stream") {
@@ -264,13 +282,6 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
     } else if (method.kind === "unary") {
       this.answerUnary(() => method.handle(request as never, this), message);
     }
-  }
-
-  /** Defers a read while the client has too many unread responses, and returns whether it did. Writes never wait. */
-  private deferIfOverLimit(message: Uint8Array): boolean {
-    if (!this.method.isRepeatable || !this.connection.isOverUnreadLimit()) return false;
-    this.connection.whenUnderLimit(() => this.answer(message));
-    return true;
   }
 
   /** Responds synchronously if the handler returns synchronously, without allocating a promise. */
@@ -306,16 +317,27 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
   private succeed(response: Answer<AnyMessageInit>, message: Uint8Array): void {
     try {
       const answer = this.encodeResponse(response);
-      if (answer.length > UNCHUNKED_BYTES_MAX) void this.answerStream(() => this.sendChunks(answer));
-      else this.sendWhole(answer, message);
+      const mayWait = this.method.isRepeatable && answer !== response;
+      if (mayWait && !this.memory.admitResponse(answer.length)) void this.answerLater(message, answer.length);
+      else if (answer.length > UNCHUNKED_BYTES_MAX) void this.answerStream(() => this.sendChunks(answer));
+      else this.sendWhole(answer);
     } catch (error) {
       this.fail(error); // the response can't be encoded
     }
   }
 
-  /** If the client is over its limit, the response is dropped, and computed again later. */
-  private sendWhole(answer: Encoded, message: Uint8Array): void {
-    if (this.state === "over" || this.deferIfOverLimit(message)) return answer.release();
+  /** Computes a response again when there is memory for it. */
+  private async answerLater(message: Uint8Array, bytes: number): Promise<void> {
+    try {
+      await this.memory.waitFor(bytes);
+      this.answer(message);
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  private sendWhole(answer: Encoded): void {
+    if (this.state === "over") return answer.release();
     this.sendHeadersOnce();
     this.sendMessage(answer);
     this.stream.sendTrailers(OK_TRAILERS);
@@ -401,7 +423,9 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
   private finish(status: number): void {
     if (this.state === "over") return;
     this.state = "over";
-    this.setHeldBytes(0);
+    this.memory.close();
+    this.singleRequest = undefined;
+    this.reader.discard();
     this.deadline?.cancel();
     this.requests?.end();
     if (status !== 0) for (const listener of this.cancelListeners) listener();

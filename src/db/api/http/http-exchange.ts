@@ -13,8 +13,6 @@ export interface HttpRequest extends Readable {
   readonly headers: IncomingHttpHeaders;
   /** The client's connection. */
   readonly socket?: ClientSocket | undefined;
-  /** Reports how many bytes of an incomplete body the handler retains. The total over all clients is limited. */
-  readonly retain?: (bytes: number) => void;
 }
 
 /** An HTTP response. Write its body to the stream. "close" before "finish" means that the client disconnected. */

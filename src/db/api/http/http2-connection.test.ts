@@ -16,7 +16,7 @@ import {
   WatchResponseSchema,
 } from "../../../protocol/etcd/proto/index.ts";
 import { systemClock } from "../../adapters/index.ts";
-import { ClientMemory, type MemoryLimits } from "../memory/client-memory.ts";
+import { ClientMemory } from "../memory/index.ts";
 import { createApiHost } from "../host.ts";
 import type { BoundMethod } from "../service.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
@@ -94,16 +94,6 @@ const echo = {
   },
 } as const satisfies BoundMethod;
 
-function memoryOf({
-  unread,
-  unfinished,
-}: {
-  unread?: MemoryLimits;
-  unfinished?: MemoryLimits;
-}): Http2Options["memory"] {
-  return { unread: new ClientMemory(unread), unfinished: new ClientMemory(unfinished) };
-}
-
 function notFound(_request: HttpRequest, response: HttpResponse): void {
   response.writeHead(404).end();
 }
@@ -127,7 +117,7 @@ async function serve(options: Partial<Http2Options> = {}): Promise<Served> {
       methods,
       messageBytesMax: MESSAGE_BYTES_MAX,
       observer,
-      memory: memoryOf({}),
+      memory: new ClientMemory(systemClock),
       serveHttp: notFound,
       headersMsMax: 10_000,
     };
@@ -271,13 +261,12 @@ function askMany(port: number, { count: calls, bytes }: { readonly count: number
 }
 
 test("reads are deferred while the client has too many unread responses, and resume when it catches up", async () => {
-  const memory = memoryOf({ unread: { sharedBytes: 1_000_000 } });
-  const { unread } = memory;
+  const memory = new ClientMemory(systemClock, { sharedBytes: 1_000_000, bytesMax: 2_000_000 });
   let unreadMax = 0;
-  const update = unread.update.bind(unread);
-  unread.update = (account, bytes) => {
-    unreadMax = Math.max(unreadMax, bytes);
-    update(account, bytes);
+  const add = memory.add.bind(memory);
+  memory.add = (kind, bytes) => {
+    add(kind, bytes);
+    unreadMax = Math.max(unreadMax, memory.total.unread);
   };
   await using served = await serve({ memory });
   const { session, streams } = askMany(served.port, { count: 300, bytes: 50_000 });
@@ -297,22 +286,25 @@ test("reads are deferred while the client has too many unread responses, and res
   session.destroy();
 });
 
-test("a connection is closed when its incomplete requests exceed the memory limit", async () => {
-  const memory = memoryOf({ unfinished: { bytesMax: 1_000_000 } });
+test("incomplete requests are rejected when they exceed the share of their connection", async () => {
+  const memory = new ClientMemory(systemClock, { sharedBytes: 500_000, bytesMax: 1_000_000 });
   await using served = await serve({ memory });
   const session = http2.connect(`http://127.0.0.1:${served.port}`);
   session.on("error", () => undefined);
-  const closed = new Promise((resolve) => session.once("close", resolve));
+  const rejected = Promise.withResolvers<http2.IncomingHttpHeaders>();
   const unfinished = Buffer.concat([Buffer.from([0, 0, 1, 0x80, 0]), Buffer.alloc(90_000)]);
   for (let count = 0; count < 20; count++) {
     const headers = { ":method": "POST", ":path": put.path, "content-type": "application/grpc" };
     session
       .request(headers)
       .on("error", () => undefined)
+      .on("response", rejected.resolve)
       .write(unfinished);
   }
-  await closed;
+  assert.equal((await rejected.promise)["grpc-message"], "etcdserver: too many requests");
+  assert.ok(memory.bytes <= 600_000, `${memory.bytes} bytes are held`);
   assert.equal(await callPut(served.client, "k"), 0n, "others are served");
+  session.destroy();
 });
 
 test("a bidirectional stream responds to each message and ends when the client half-closes", async () => {

@@ -9,9 +9,9 @@ import {
   type ServerStream,
   type StreamListener,
 } from "../../../protocol/http2/index.ts";
-import type { ClientMemory, MemoryAccount } from "../memory/client-memory.ts";
 import { type ClientSocket, clientOf, failConnection } from "../client-socket.ts";
 import { type CallConnection, type GrpcOptions, openCall } from "../grpc/index.ts";
+import { CallMemory, type ClientMemory, type MemoryAccount } from "../memory/index.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 import { Http2Exchange } from "./http2-exchange.ts";
 
@@ -19,8 +19,6 @@ import { Http2Exchange } from "./http2-exchange.ts";
 const READ_BYTES_MAX = 65_536;
 /** Reading pauses while the socket is congested and this many bytes are queued for it. */
 const CONGESTED_BYTES_MAX = 1_048_576;
-/** The maximum number of deferred reads that resume in one turn of the event loop. */
-const RESUMED_MAX = 16;
 
 export interface Http2Options extends GrpcOptions {
   /** Serves requests that aren't gRPC. An error closes the connection. */
@@ -29,17 +27,9 @@ export interface Http2Options extends GrpcOptions {
   readonly streamsMax?: number;
   /** Connections that don't finish the headers of a request within this time are closed. */
   readonly headersMsMax: number;
-  readonly memory: ApiMemory;
+  readonly memory: ClientMemory;
   /** Returns the user that the client's certificate names. */
   readonly certificateUser?: ((socket: ClientSocket) => string | undefined) | undefined;
-}
-
-/** The memory limits of all connections together. */
-export interface ApiMemory {
-  /** Responses that clients have not read. */
-  readonly unread: ClientMemory;
-  /** Unfinished requests. */
-  readonly unfinished: ClientMemory;
 }
 
 /** Serves one client. */
@@ -47,12 +37,9 @@ export class Http2Connection {
   private readonly socket: ClientSocket;
   private readonly options: Http2Options;
   private readonly connection: ServerConnection;
-  private readonly unreadAccount: MemoryAccount;
-  private readonly unfinishedAccount: MemoryAccount;
-  /** Bytes of unfinished requests. */
-  private unfinishedBytes = 0;
-  /** Reads that are deferred until the client has read more of its responses. */
-  private readonly waitingReads: (() => void)[] = [];
+  private readonly account: MemoryAccount;
+  /** What `account` counts for the output of this object. */
+  private unreadBytes = 0;
   private readonly callConnection: CallConnection;
   /** The stream whose header block is incomplete, and the timeout for completing it. */
   private unfinishedHeaders: number | undefined;
@@ -71,20 +58,15 @@ export class Http2Connection {
     this.callConnection = {
       host: options.host,
       client: clientOf(socket),
-      adjustHeldBytes: (change) => {
-        this.unfinishedBytes += change;
-      },
+      openMemory: () => new CallMemory(options.memory, socket),
       onResponseQueued: () => this.countUnread(),
-      isOverUnreadLimit: () => this.options.memory.unread.isOverShare(this.unreadAccount),
       congestedBytes: async () => (this.isCongested ? options.host.sendQueues.bytesOf(socket) : 0),
-      whenUnderLimit: (resume) => void this.waitingReads.push(resume),
       onInternalError: (error) => this.failWithInternalError(error),
       certificateUser: () => this.options.certificateUser?.(this.socket),
     };
     this.options = options;
     const { streamsMax, memory } = options;
-    this.unreadAccount = memory.unread.open(socket);
-    this.unfinishedAccount = memory.unfinished.open(socket);
+    this.account = memory.accountOf(socket);
     this.connection = new ServerConnection({
       opened: (stream, fields) => this.onStreamOpened(stream, fields),
       outputReady: () => this.scheduleWrite(),
@@ -135,7 +117,6 @@ export class Http2Connection {
     this.guard(() => {
       this.hasUnhandledFrames = !this.connection.receive(bytes, { hasMore });
     });
-    this.options.memory.unfinished.update(this.unfinishedAccount, this.unfinishedBytes);
     if (this.connection.unfinishedHeaders !== this.unfinishedHeaders) this.resetHeadersDeadline();
     if (this.hasUnhandledFrames || hasMore) this.options.host.clock.nextTurn(() => this.handle());
     this.applyBackpressure();
@@ -178,16 +159,13 @@ export class Http2Connection {
     const exchange = new Http2Exchange(stream, fields, { ...this.callConnection, socket: this.socket });
     const serve = async (): Promise<void> => {
       const { request, response } = exchange;
-      if (response.destroyed) return;
       try {
         await this.options.serveHttp(request, response);
       } catch (error) {
         this.failWithInternalError(error);
       }
     };
-    // As in GrpcCall, a client that leaves too much unread must read before it is served.
-    if (this.callConnection.isOverUnreadLimit()) this.callConnection.whenUnderLimit(() => void serve());
-    else void serve();
+    void serve();
     return exchange;
   }
 
@@ -218,25 +196,19 @@ export class Http2Connection {
     this.options.observer?.sentBytes?.(bytes);
     this.countUnread();
     if (this.connection.isClosed) socket.end();
-    if (this.waitingReads.length > 0) this.resumeReads();
   }
 
+  /** No event reports when a socket that isn't congested has written its few bytes, so those are not counted. */
   private countUnread(): void {
-    this.options.memory.unread.update(this.unreadAccount, this.connection.queuedBytes + this.socket.writableLength);
-  }
-
-  /**
-   * Resumes deferred reads. Called after every write. A connection that is over its share has unsent data and will
-   * therefore write again, so no read waits forever.
-   */
-  private resumeReads(): void {
-    if (this.options.memory.unread.isOverShare(this.unreadAccount)) return;
-    for (const resume of this.waitingReads.splice(0, RESUMED_MAX)) resume();
-    this.scheduleWrite();
+    const bytes = this.connection.queuedBytes + (this.isCongested ? this.socket.writableLength : 0);
+    const change = bytes - this.unreadBytes;
+    this.unreadBytes = bytes;
+    this.account.add("unread", change);
   }
 
   private drained(): void {
     this.isCongested = false;
+    this.countUnread();
     this.applyBackpressure();
     this.scheduleWrite();
   }

@@ -12,6 +12,7 @@ import {
 } from "../../../protocol/http2/index.ts";
 import type { ClientSocket } from "../client-socket.ts";
 import { backlogBytesOf, type CallConnection } from "../grpc/index.ts";
+import type { CallMemory } from "../memory/index.ts";
 import { HIGH_WATER_BYTES } from "../service.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 
@@ -20,7 +21,7 @@ const DROPPED_BYTES_MAX = 16_777_216;
 const CONTINUE = encodeHeaders([{ name: ":status", value: "100" }]);
 
 interface ExchangeConnection
-  extends Pick<CallConnection, "host" | "adjustHeldBytes" | "onResponseQueued" | "onInternalError" | "congestedBytes"> {
+  extends Pick<CallConnection, "host" | "openMemory" | "onResponseQueued" | "onInternalError" | "congestedBytes"> {
   readonly socket: ClientSocket;
 }
 
@@ -61,8 +62,8 @@ class Http2Request extends Readable implements HttpRequest {
   readonly headers: IncomingHttpHeaders;
   readonly socket: ClientSocket;
   private readonly stream: ServerStream;
-  private readonly connection: ExchangeConnection;
-  private retainedBytes = 0;
+  /** Counts the data that the handler has not read. */
+  private readonly memory: CallMemory;
   private heldBytes = 0;
 
   constructor(
@@ -71,7 +72,7 @@ class Http2Request extends Readable implements HttpRequest {
   ) {
     super();
     this.stream = stream;
-    this.connection = connection;
+    this.memory = connection.openMemory();
     this.socket = connection.socket;
     const { ":method": method = "", ":path": url = "", ":authority": authority, ...headers } = joinHeaderFields(fields);
     this.method = method;
@@ -95,9 +96,10 @@ class Http2Request extends Readable implements HttpRequest {
     this.once("end", done).resume();
   }
 
-  retain(bytes: number): void {
-    this.retainedBytes = bytes;
+  override read(size?: number): unknown {
+    const bytes: unknown = super.read(size);
     this.updateHeldBytes();
+    return bytes;
   }
 
   override _read(): void {
@@ -105,14 +107,14 @@ class Http2Request extends Readable implements HttpRequest {
   }
 
   override _destroy(error: Error | null, callback: (error?: Error | null) => void): void {
-    this.updateHeldBytes();
+    this.memory.close();
     callback(error);
   }
 
   private updateHeldBytes(): void {
-    const bytes = this.destroyed || this.readableEnded ? 0 : this.readableLength + this.retainedBytes;
-    this.connection.adjustHeldBytes(bytes - this.heldBytes);
-    this.heldBytes = bytes;
+    const change = this.readableLength - this.heldBytes;
+    this.heldBytes = this.readableLength;
+    this.memory.countRequest(change);
   }
 }
 

@@ -1,33 +1,122 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { Socket } from "node:net";
+import { PassThrough } from "node:stream";
 import test from "node:test";
-import { ClientMemory } from "./client-memory.ts";
+import { ManualClock } from "../../../../test/support/manual-clock.ts";
+import { CallMemory, ClientMemory } from "./index.ts";
 
-test("ClientMemory divides its budget among connections, and an idle connection is never over its share", async () => {
-  const memory = new ClientMemory({ sharedBytes: 1000 });
-  const socket = new Socket();
-  const [first, second, idle] = [memory.open(socket), memory.open(new Socket()), memory.open(new Socket())];
-  memory.update(first, 500);
-  assert.equal(memory.isOverShare(first), false);
-  memory.update(second, 300);
-  assert.deepEqual(
-    [first, second, idle].map((one) => memory.isOverShare(one)),
-    [true, true, false],
-  );
-  await once(socket.destroy(), "close");
-  assert.equal(memory.isOverShare(second), false, "a closed connection uses no memory");
+const MB = 1_000_000;
+
+function budget() {
+  const clock = new ManualClock();
+  const closed: number[] = [];
+  const limits = { sharedBytes: 100 * MB, bytesMax: 200 * MB };
+  const memory = new ClientMemory(clock, limits, (_client, bytes) => closed.push(bytes));
+  const call = (socket = new PassThrough()) => new CallMemory(memory, socket);
+  const unread = (bytes: number) => {
+    const account = memory.accountOf(new PassThrough());
+    account.add("unread", bytes);
+    return account;
+  };
+  return { clock, memory, closed, call, unread };
+}
+
+/** Starts to wait, and returns a function that tells whether the wait has ended. */
+function waiting(call: CallMemory, bytes: number): () => boolean {
+  void call.waitFor(bytes).catch(() => undefined);
+  return () => call.account.usage.reserved >= bytes || call.admitResponse(bytes);
+}
+
+test("a call may take half of the free memory, one call any amount, and the rest wait in turn", async () => {
+  const { clock, memory, call } = budget();
+  const [half, huge, next, last, small] = [call(), call(), call(), call(), call()];
+  assert.ok(half.reserve(50 * MB) && huge.reserve(900 * MB));
+  assert.equal(next.reserve(30 * MB), false);
+  const [hasNext, hasLast] = [waiting(next, 70 * MB), waiting(last, 70 * MB)];
+  assert.ok(small.reserve(20 * MB), "a smaller call passes the waiters");
+  huge.close();
+  clock.advance(1);
+  assert.deepEqual([hasNext(), hasLast()], [true, false]);
+  for (const one of [half, next, last, small]) one.close();
+  assert.deepEqual([memory.bytes, memory.waiters.size, memory.overdraft], [0, 0, undefined]);
 });
 
-test("above the process limit, ClientMemory closes the largest connection and reports it once", () => {
-  const reports: number[] = [];
-  const memory = new ClientMemory({ bytesMax: 1000 }, (_, bytes) => reports.push(bytes));
-  const [small, large] = [memory.open(new Socket()), memory.open(new Socket())];
-  memory.update(large, 700);
-  memory.update(small, 400);
-  assert.deepEqual([small.socket.destroyed, large.socket.destroyed], [false, true]);
-  memory.update(large, 900); // its socket is closing
-  memory.update(small, 500);
-  assert.equal(small.socket.destroyed, false);
-  assert.deepEqual(reports, [700]);
+test("a waiter holds nothing, and is rejected when its call or connection ends", async () => {
+  const { clock, memory, call } = budget();
+  call().reserve(900 * MB);
+  const socket = new PassThrough();
+  const [cancelled, lost] = [call(), call(socket)];
+  cancelled.reserve(10 * MB);
+  const waits = [cancelled, lost].map((one) => assert.rejects(one.waitFor(90 * MB), { code: "cancelled" }));
+  assert.equal(memory.bytes, 0);
+  cancelled.close();
+  await once(socket.destroy(), "close");
+  clock.advance(1);
+  await Promise.all(waits);
+});
+
+test("small responses and requests pass however full the budget is, unless their own client doesn't read", () => {
+  const { call, unread } = budget();
+  const { socket } = unread(210 * MB);
+  const other = call();
+  assert.ok(other.admitResponse(60_000) && other.reserveUrgently(60_000) && other.admitRequest(60_000));
+  assert.deepEqual([other.reserve(MB), other.admitRequest(MB)], [false, false]);
+  assert.equal(call(socket as PassThrough).admitResponse(10), false);
+});
+
+test("the response to a write may use what reads may not, and is refused beyond that", () => {
+  const { call } = budget();
+  assert.ok(call().reserve(50 * MB) && call().reserve(900 * MB));
+  assert.equal(call().reserve(100 * MB), false);
+  assert.deepEqual([call().reserveUrgently(100 * MB), call().reserveUrgently(100 * MB)], [true, false]);
+});
+
+test("clients that don't read are disconnected only when another one waits for their memory", () => {
+  const { clock, closed, call, unread } = budget();
+  const [stalled, smaller, slow] = [unread(90 * MB), unread(10 * MB), unread(80 * MB)];
+  const read = (ms: number): void => {
+    for (let left = ms; left > 0; left -= 500) {
+      slow.add("unread", -1000);
+      clock.advance(500);
+    }
+  };
+  waiting(call(stalled.socket as PassThrough), MB);
+  read(10_000);
+  assert.deepEqual(closed, []);
+  const isServed = waiting(call(), MB);
+  read(1500);
+  assert.deepEqual([closed, smaller.isClosed, slow.isClosed, isServed()], [[90 * MB], false, false, true]);
+});
+
+test("a call that works with the overdraft is not mistaken for a stalled client", () => {
+  const { clock, closed, call, unread } = budget();
+  const working = call(unread(1000).socket as PassThrough);
+  working.reserve(900 * MB);
+  waiting(call(), 900 * MB);
+  for (let step = 0; step < 10; step++) {
+    working.reserve(900 * MB);
+    clock.advance(1000);
+  }
+  assert.deepEqual(closed, []);
+  clock.advance(3000);
+  assert.equal(closed.length, 1);
+});
+
+test("requests that have stopped arriving give way to a new one, and those that continue don't", () => {
+  const { clock, call } = budget();
+  const cutOff: string[] = [];
+  const [silent, sending] = [call(), call()];
+  assert.ok(silent.admitRequest(100 * MB) && sending.admitRequest(99 * MB));
+  silent.awaitData(() => cutOff.push("silent"));
+  assert.equal(call().admitRequest(2 * MB), false);
+  clock.advance(1000);
+  sending.awaitData(() => cutOff.push("sending"));
+  assert.deepEqual([call().admitRequest(2 * MB), cutOff], [true, ["silent"]]);
+});
+
+test("at twice the budget, the largest connection is closed at once", () => {
+  const { memory, closed, unread } = budget();
+  const [large, small] = [unread(300 * MB), unread(101 * MB)];
+  large.add("unread", 500 * MB); // its socket is closing
+  assert.deepEqual([closed, small.socket.destroyed, memory.bytes], [[300 * MB], false, 101 * MB]);
 });

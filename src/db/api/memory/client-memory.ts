@@ -1,82 +1,145 @@
-// Memory accounting over all client connections. There is one instance for each kind of memory, such as unread
-// responses.
+// The one budget for all the memory that a member holds for its clients.
 //
-// Problem: a client that doesn't read its responses must not exhaust the memory of the others. But a client that reads
-// as fast as it can must never be refused, however much it requests.
+// Problem: many modest requests together must not exhaust the memory. But a request that is larger than the budget must
+// succeed on its own, a client that reads as fast as it can must never be refused, and one that doesn't read must not
+// block the others.
 //
-// Idea: reads wait while their connection uses more than its share, and the share shrinks as the memory fills. With
-// 128 MiB in all, one connection may leave 64 MiB unread; 20 such connections get 6 MiB each. A connection that has
-// read everything never waits.
-import { type ClientSocket, clientOf } from "../client-socket.ts";
+// Idea: a connection may hold as much as it leaves unused, so its share shrinks as the budget fills. With 128 MiB, one
+// connection may hold 64 MiB, and 20 connections 6 MiB each. Large requests therefore always leave room for smaller
+// ones. In addition, one call at a time has the *overdraft*, which lies outside the budget.
+//
+//   what needs memory                 its share is a part of   if it gets neither that nor the overdraft
+//   a read, or the events of a watch  `sharedBytes`            it frees all that it has, waits, and starts again
+//   the response to a write           `bytesMax`               the response is cut; the write takes effect
+//   a request that is arriving        `bytesMax`               it is rejected (the overdraft is not for requests)
+//
+// call-memory.ts is the interface for calls. stalled-clients.ts takes memory back from clients that make no progress.
+import type { Clock } from "../../../base/index.ts";
+import type { ClientSocket } from "../client-socket.ts";
+import { type Ledger, MemoryAccount, type Usage } from "./memory-account.ts";
+import { type MemoryReport, StalledClients } from "./stalled-clients.ts";
 
-const SHARED_BYTES = 134_217_728;
-const BYTES_MAX = 268_435_456;
+const MIB = 1_048_576;
+/** A connection's share never falls below this, or below a thousandth of `sharedBytes` if that is less. */
+const SMALL_BYTES_MAX = 65_536;
 
 export interface MemoryLimits {
-  /**
-   * The soft limit, for requests that can wait. A connection is over its share if its usage exceeds the unused part of
-   * this limit.
-   */
-  readonly sharedBytes?: number;
-  /** The hard limit: beyond it, the connection that uses the most is closed. */
-  readonly bytesMax?: number;
+  /** The part of the budget that work may use if it can wait. */
+  readonly sharedBytes: number;
+  /** The whole budget. It is also the largest overdraft of a watch stream. */
+  readonly bytesMax: number;
+  /** The largest overdraft of a transaction or deletion. Their records are objects, so it depends on the heap. */
+  readonly responseBytesMax: number;
 }
 
-/** Reports that the connection to `client` (address and port) was closed because it used the most memory. */
-export type MemoryReport = (client: string, bytes: number) => void;
+const DEFAULT_LIMITS: MemoryLimits = { sharedBytes: 128 * MIB, bytesMax: 256 * MIB, responseBytesMax: 128 * MIB };
 
-/** The memory of one connection. */
-export interface MemoryAccount {
-  bytes: number;
-  readonly socket: ClientSocket;
+/** A call that waits for memory, and holds none. */
+export interface Waiter {
+  readonly account: MemoryAccount;
+  readonly bytes: number;
+  /** Gives the call its bytes, from its connection's share or as the overdraft. */
+  grant(source: "share" | "overdraft"): void;
+  cancel(): void;
 }
 
-/** One kind of memory, for all clients of a member. */
-export class ClientMemory {
-  private readonly sharedBytes: number;
-  private readonly bytesMax: number;
-  private readonly report: MemoryReport | undefined;
-  private readonly accounts = new Set<MemoryAccount>();
-  private bytes = 0;
+export class ClientMemory implements Ledger {
+  readonly limits: MemoryLimits;
+  /** The share that a connection has however full the budget is. */
+  readonly smallBytes: number;
+  /** The sum over all accounts, without the overdraft. */
+  readonly total: Usage = { requests: 0, reserved: 0, unread: 0 };
+  readonly accounts = new Map<ClientSocket, MemoryAccount>();
+  readonly stalled: StalledClients;
+  /** In the order in which they get the overdraft. */
+  waiters = new Set<Waiter>();
+  /** The call that has the overdraft. */
+  overdraft: { readonly account: MemoryAccount } | undefined;
+  private readonly clock: Clock;
+  private isWakeScheduled = false;
 
-  constructor({ sharedBytes = SHARED_BYTES, bytesMax = BYTES_MAX }: MemoryLimits = {}, report?: MemoryReport) {
-    this.sharedBytes = sharedBytes;
-    this.bytesMax = bytesMax;
-    this.report = report;
+  constructor(clock: Clock, limits: Partial<MemoryLimits> = {}, report?: MemoryReport) {
+    this.clock = clock;
+    this.limits = { ...DEFAULT_LIMITS, ...limits };
+    this.smallBytes = Math.min(SMALL_BYTES_MAX, this.limits.sharedBytes / 1024);
+    this.stalled = new StalledClients(this, clock, report);
   }
 
-  /** Opens an account that lasts until the socket is closed. */
-  open(socket: ClientSocket): MemoryAccount {
-    const account = { bytes: 0, socket };
-    this.accounts.add(account);
-    socket.on("close", () => this.close(account));
+  /** The account of a connection, which lasts until the socket is closed. */
+  accountOf(socket: ClientSocket): MemoryAccount {
+    const known = this.accounts.get(socket);
+    if (known !== undefined) return known;
+    const account = new MemoryAccount(socket, this);
+    this.accounts.set(socket, account);
+    if (socket.destroyed) account.close();
+    else socket.on("close", () => account.close());
     return account;
   }
 
-  /** Sets a connection's current usage. */
-  update(account: MemoryAccount, bytes: number): void {
-    if (bytes === account.bytes || !this.accounts.has(account)) return;
-    this.bytes += bytes - account.bytes;
-    account.bytes = bytes;
-    if (this.bytes > this.bytesMax) this.closeLargest();
+  add(kind: keyof Usage, bytes: number): void {
+    this.total[kind] += bytes;
+    if (bytes > 0) this.stalled.watch();
+    else this.freed();
   }
 
-  /** Whether a connection has used up its share for now. */
-  isOverShare({ bytes }: MemoryAccount): boolean {
-    return bytes > 0 && bytes + this.bytes > this.sharedBytes;
+  remove(account: MemoryAccount): void {
+    this.accounts.delete(account.socket);
+    if (this.overdraft?.account === account) this.overdraft = undefined;
+    this.freed();
+    this.stalled.stopIfIdle();
   }
 
-  private close(account: MemoryAccount): void {
-    if (this.accounts.delete(account)) this.bytes -= account.bytes;
+  get bytes(): number {
+    return this.total.requests + this.responseBytes;
   }
 
-  private closeLargest(): void {
-    let [largest] = this.accounts;
-    for (const account of this.accounts) if (account.bytes > (largest?.bytes ?? 0)) largest = account;
-    if (largest === undefined) return;
-    this.close(largest);
-    const client = clientOf(largest.socket);
-    largest.socket.destroy();
-    this.report?.(client, largest.bytes);
+  /** Requests don't count here, so that waiting reads cannot keep each other waiting. */
+  get responseBytes(): number {
+    return this.total.reserved + this.total.unread;
+  }
+
+  /** Whether the responses that earlier overdrafts have left behind must shrink before there is another. */
+  get isOverdrawn(): boolean {
+    return this.responseBytes > (this.limits.sharedBytes + this.limits.bytesMax) / 2;
+  }
+
+  /** Whether a connection's share has room for `bytes` more, for work that can wait. */
+  hasShare({ usage: { reserved, unread } }: MemoryAccount, bytes: number): boolean {
+    const held = reserved + unread + bytes;
+    return held <= this.smallBytes || held + this.responseBytes + bytes <= this.limits.sharedBytes;
+  }
+
+  /** Whether there is room for `bytes` more of work that cannot wait, beside `otherBytes` of the same connection. */
+  hasRoom(otherBytes: number, bytes: number): boolean {
+    return otherBytes + this.bytes + bytes <= this.limits.bytesMax;
+  }
+
+  /** Whether a client has so many unread responses that it must read before it gets any more. */
+  mustRead({ usage: { unread } }: MemoryAccount): boolean {
+    return unread > 0 && unread + this.total.unread > this.limits.sharedBytes;
+  }
+
+  /** Whether work that can wait may have the overdraft now. */
+  offersOverdraft(account: MemoryAccount): boolean {
+    return this.overdraft === undefined && !this.isOverdrawn && !this.mustRead(account);
+  }
+
+  /** Call this after memory was freed. The waiters continue in the next turn, outside the code that freed it. */
+  freed(): void {
+    if (this.waiters.size === 0 || this.isWakeScheduled) return;
+    this.isWakeScheduled = true;
+    this.clock.nextTurn(() => {
+      this.isWakeScheduled = false;
+      this.wake();
+    });
+  }
+
+  private wake(): void {
+    for (const waiter of this.waiters) {
+      const { account } = waiter;
+      if (account.isClosed) waiter.cancel();
+      else if (this.hasShare(account, waiter.bytes)) waiter.grant("share");
+      else if (this.offersOverdraft(account)) waiter.grant("overdraft");
+    }
   }
 }

@@ -58,8 +58,8 @@ function rethrowFor(caller: Caller, error: unknown): never {
  */
 function submit(member: Member, command: Command, caller: Caller): Promise<CommandResult | Refused> {
   const by = currentPrincipal(caller, member.auth);
-  if (typeof by !== "object") return member.execute(command);
-  return member.execute({ ...command, by }).catch((error: unknown) => {
+  if (typeof by !== "object") return member.execute(command, caller.memory);
+  return member.execute({ ...command, by }, caller.memory).catch((error: unknown) => {
     const isStalePrincipal = error instanceof RpcError && error.code === "unauthenticated";
     const renewed = currentPrincipal(caller, member.auth);
     if (isStalePrincipal && typeof renewed === "object" && renewed.since !== by.since)

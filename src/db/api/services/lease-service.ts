@@ -3,7 +3,14 @@
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { MessageWriter, type Steps, viewOf } from "../../../base/index.ts";
 import { Lease, LeaseLeasesResponseSchema, LeaseTimeToLiveResponseSchema } from "../../../protocol/etcd/proto/index.ts";
-import { checkLeaseGrant, isRefused, type Refused, refuse, type StoreReader } from "../../mvcc/index.ts";
+import {
+  checkLeaseGrant,
+  isRefused,
+  type MemoryMeter,
+  type Refused,
+  refuse,
+  type StoreReader,
+} from "../../mvcc/index.ts";
 import { authError, authorizeStreamRequest, requireAuth, requirePermission } from "../access/authorization.ts";
 import type { Caller } from "../access/caller.ts";
 import type { ApiHost } from "../host.ts";
@@ -12,12 +19,13 @@ import type { ApiContext } from "../options.ts";
 import { type BoundMethod, bind, Encoded } from "../service.ts";
 import { execute, type ResultOf, tryExecute } from "./execute.ts";
 import { headerOf } from "./headers.ts";
-import { linearizeStore, readStore } from "./read-store.ts";
+import { linearizeStore, type Read, readStore } from "./read-store.ts";
 import { refusalError, throwIfRefused, unwrapResult } from "./refusals.ts";
 
 /** A field number in etcdserverpb.LeaseTimeToLiveResponse. */
 const KEYS_FIELD = 5;
 const KEYS_PER_STEP = 1000;
+const BYTES_PER_STEP = 1_048_576;
 /** How long after a revocation with `bar` a put may not grant a lease with the same ID. */
 const REGRANT_BLOCK_MS = 60_000;
 
@@ -57,20 +65,23 @@ export function leaseService(member: Member, options: ApiContext): readonly Boun
       requireAuth(member, call, "user");
       if (time === undefined) return { header: headerOf(member), ID, TTL: -1n };
       if (keys) await linearizeStore(member);
-      if (keys) requirePermission(member, call, [{ mode: "read", lease: ID }]);
       const answer = {
         header: headerOf(member),
         ID,
         TTL: BigInt(time.remainingSeconds),
         grantedTTL: BigInt(time.grantedSeconds),
       };
-      return keys
-        ? host.scheduler.runTimeSliced(encodeWithKeys(answer, member.watchable.store.iterateLeaseKeys(ID)), call)
-        : answer;
+      if (!keys) return answer;
+      const read: Read<Encoded> = (store, meter) => {
+        requirePermission(member, call, [{ mode: "read", lease: ID }]);
+        return encodeWithKeys(answer, store.iterateLeaseKeys(ID), meter);
+      };
+      return unwrapResult(await readStore(member, host.scheduler, read, call));
     },
     async leaseLeases(_request, call) {
       await linearizeStore(member);
-      return unwrapResult(await readStore(member, host.scheduler, (store) => listLeases(member, store, call), call));
+      const read: Read<Encoded> = (store, meter) => listLeases(member, store, call, meter);
+      return unwrapResult(await readStore(member, host.scheduler, read, call));
     },
   });
 }
@@ -92,7 +103,7 @@ export async function grantLease(
 }
 
 /** Encodes an etcdserverpb.LeaseLeasesResponse in steps, because there may be a million leases. */
-function* listLeases(member: Member, store: StoreReader, caller: Caller): Steps<Encoded | Refused> {
+function* listLeases(member: Member, store: StoreReader, caller: Caller, meter: MemoryMeter): Steps<Encoded | Refused> {
   const encode = (part: MessageInitShape<typeof LeaseLeasesResponseSchema>): Uint8Array =>
     toBinary(LeaseLeasesResponseSchema, create(LeaseLeasesResponseSchema, part));
   const chunks = [encode({ header: headerOf(member) })];
@@ -102,7 +113,9 @@ function* listLeases(member: Member, store: StoreReader, caller: Caller): Steps<
       caller,
       ids.map((lease) => ({ mode: "read", lease })),
     );
-    chunks.push(encode({ leases: ids.map((ID) => ({ ID })) }));
+    const chunk = encode({ leases: ids.map((ID) => ({ ID })) });
+    chunks.push(chunk);
+    meter.bytes += chunk.length;
   };
   const batch: bigint[] = [];
   for (const id of store.leaseIds()) {
@@ -119,13 +132,17 @@ function* listLeases(member: Member, store: StoreReader, caller: Caller): Steps<
 function* encodeWithKeys(
   answer: MessageInitShape<typeof LeaseTimeToLiveResponseSchema>,
   keys: Iterable<Uint8Array>,
+  meter: MemoryMeter,
 ): Steps<Encoded> {
   const chunks: Uint8Array[] = [toBinary(LeaseTimeToLiveResponseSchema, create(LeaseTimeToLiveResponseSchema, answer))];
   let batch: Uint8Array[] = [];
+  let stepEndBytes = meter.bytes + BYTES_PER_STEP;
   for (const key of keys) {
-    if (batch.push(key) < KEYS_PER_STEP) continue;
+    meter.bytes += MessageWriter.bytesLength(key);
+    if (batch.push(key) < KEYS_PER_STEP && meter.bytes < stepEndBytes) continue;
     chunks.push(encodeKeys(batch));
     batch = [];
+    stepEndBytes = meter.bytes + BYTES_PER_STEP;
     yield;
   }
   return Encoded.whole([...chunks, encodeKeys(batch)]);

@@ -4,30 +4,46 @@
 // a gigabyte of heap, and each pass over them would block the event loop. So only the first events of a revision are
 // kept as objects. That limit is per revision, not per watcher. The remaining events are encoded as they are read,
 // after which a deletion takes the length of its key plus 10 bytes, outside the heap.
-import type { EncodedEvents, EventsEncoder, EventsResponse, WatcherEvent } from "./watch.ts";
+import { type EncodedEvents, type EventsResponse, type WatcherEvent, watchEventsBytes } from "./watch.ts";
+import type { WatchStream } from "./watch-stream.ts";
 
 export class GatheredEvents {
-  /** The size of the previous values in the events. */
-  previousBytes = 0;
-  private readonly encode: EventsEncoder | undefined;
+  /** The size of the events, which the stream counts until `release`. */
+  bytes = 0;
+  private readonly stream: WatchStream;
   private readonly events: WatcherEvent[] = [];
   /** The encoded events that follow `events`. */
   private rest: EncodedEvents[] | undefined;
 
-  /** Without `encode`, all events are kept as objects. */
-  constructor(encode: EventsEncoder | undefined) {
-    this.encode = encode;
+  /** If the stream has no encoder, all events are kept as objects. */
+  constructor(stream: WatchStream) {
+    this.stream = stream;
   }
 
   /** Appends events. `isLong` means that at least `longRevisionEvents` events of the revision were read earlier. */
   add(events: readonly WatcherEvent[], { isLong }: { readonly isLong: boolean }): void {
-    for (const { prevKv } of events) this.previousBytes += prevKv?.value.length ?? 0;
-    if (this.encode === undefined || !isLong) {
+    const { encode } = this.stream;
+    if (encode === undefined || !isLong) {
       for (const event of events) this.events.push(event);
-    } else {
-      this.rest ??= [];
-      this.rest.push(...this.encode(events));
+      this.count(watchEventsBytes(events));
+      return;
     }
+    this.rest ??= [];
+    for (const encoded of encode(events)) {
+      this.rest.push(encoded);
+      this.count(encoded.bytes.length);
+    }
+  }
+
+  /** Call this when the events have been queued or dropped. */
+  release(): void {
+    this.count(-this.bytes);
+    this.stream.freeUnusedMemory();
+  }
+
+  private count(bytes: number): void {
+    this.bytes += bytes;
+    this.stream.gatheredBytes += bytes;
   }
 
   get all(): Pick<EventsResponse, "events" | "rest"> {

@@ -23,14 +23,38 @@ export interface Watcher {
   next: number;
 }
 
+/** The memory that a client's call may use for work that can wait. */
+export interface StreamMemory {
+  /** The limit of the events that one stream holds. A watcher is cancelled if one revision exceeds it. */
+  readonly revisionBytesMax: number;
+  /** Extends the call's reservation to `bytes`. Returns false if there is no room now. */
+  reserve(bytes: number): boolean;
+  /** Frees all of the reservation but `bytes`. */
+  shrinkTo(bytes: number): void;
+}
+
+/** A watcher that found no memory for a revision. */
+interface Shortage {
+  readonly watcher: Watcher;
+  readonly revision: number;
+  readonly bytes: number;
+  /** Whether the bytes are reserved now. They stay so until the watcher has the revision. */
+  isMet: boolean;
+}
+
+/** A revision's size is known only when all of it was read, so a stream asks for more than it has needed so far. */
+const GROWTH_FACTOR = 4;
+
 export interface StreamOptions {
   /**
-   * Called when the queue was empty and gets its first response. It is called during the change, so it must not call
-   * the store.
+   * Called when the queue was empty and gets its first response, or when `wantedBytes` is set. It is called during the
+   * change, so it must not call the store.
    */
   readonly onResponses?: () => void;
   /** Encodes the events of a very large revision early, so that they take little memory. See gathered-events.ts. */
   readonly encode?: EventsEncoder;
+  /** Counts the events from when they are read until `sent`. Default: no limit. */
+  readonly memory?: StreamMemory | undefined;
 }
 
 /** What a stream needs of WatchableStore. */
@@ -54,10 +78,20 @@ export class WatchStream {
   private readonly _watchers = new Map<number, Watcher>();
   private queue: WatchResponse[] = [];
   private queuedBytes = 0;
+  /** The bytes of the last `take`, until `sent`. */
+  private takenBytes = 0;
+  private readonly memory: StreamMemory | undefined;
+  private shortage: Shortage | undefined;
   private nextId = 0;
+  /** The bytes of revisions that are partly read (gathered-events.ts). */
+  gatheredBytes = 0;
 
-  constructor(watchable: Watchable, { bytesMax, onResponses, encode }: StreamOptions & { readonly bytesMax: number }) {
+  constructor(
+    watchable: Watchable,
+    { bytesMax, onResponses, encode, memory }: StreamOptions & { readonly bytesMax: number },
+  ) {
     this.encode = encode;
+    this.memory = memory;
     this.watchable = watchable;
     this.bytesMax = bytesMax;
     this.onResponses = onResponses;
@@ -82,9 +116,55 @@ export class WatchStream {
     return this.queue.length > 0;
   }
 
-  /** Whether the queue is below its size limit, and so accepts more events. */
+  /** Whether the queue is below its size limit and doesn't wait for memory, and so accepts more events. */
   get writable(): boolean {
-    return this.queuedBytes < this.bytesMax;
+    return this.queuedBytes < this.bytesMax && this.wantedBytes === 0;
+  }
+
+  /** If this isn't 0, the owner must send all responses, reserve this much memory, and call `resume`. */
+  get wantedBytes(): number {
+    return this.shortage?.isMet === false ? this.shortage.bytes : 0;
+  }
+
+  get revisionBytesMax(): number {
+    return this.memory?.revisionBytesMax ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Reserves memory for `bytes` more of events. Returns false if there is no room. */
+  reserve(bytes: number): boolean {
+    const total = this.heldBytes + bytes;
+    return this.memory === undefined || (total <= this.memory.revisionBytesMax && this.memory.reserve(total));
+  }
+
+  /** Accepts no more events until there is memory for the watcher's next revision, which has at least `bytes`. */
+  waitForMemory(watcher: Watcher, { revision, bytes }: Pick<Shortage, "revision" | "bytes">): void {
+    this.shortage = { watcher, revision, bytes: Math.min(GROWTH_FACTOR * bytes, this.revisionBytesMax), isMet: false };
+    this.freeUnusedMemory();
+    this.onResponses?.();
+  }
+
+  /** Continues after `wantedBytes` were reserved. */
+  resume(): void {
+    if (this.shortage !== undefined) this.shortage.isMet = true;
+    this.freeUnusedMemory();
+    this.watchable.checkUnsynced();
+  }
+
+  /** Reports that the responses of the last `take` have been passed on. */
+  sent(): void {
+    this.takenBytes = 0;
+    this.freeUnusedMemory();
+  }
+
+  freeUnusedMemory(): void {
+    const { shortage } = this;
+    const isAwaited =
+      shortage?.isMet === true && shortage.watcher.next <= shortage.revision && this._watchers.has(shortage.watcher.id);
+    this.memory?.shrinkTo(Math.max(this.heldBytes, isAwaited ? shortage.bytes : 0));
+  }
+
+  private get heldBytes(): number {
+    return this.queuedBytes + this.takenBytes + this.gatheredBytes;
   }
 
   /** Creates a watcher, and returns its id with the current revision, or the reason why the request is invalid. */
@@ -119,6 +199,7 @@ export class WatchStream {
     this._watchers.delete(watchId);
     this.queue = this.queue.filter((response) => response.watchId !== watchId);
     this.queuedBytes = this.queue.reduce((sum, response) => sum + watchResponseBytes(response), 0);
+    this.freeUnusedMemory();
     this.watchable.checkUnsynced(); // the stream may be writable again
     return true;
   }
@@ -129,6 +210,7 @@ export class WatchStream {
     if (taken.length === 0) return taken;
     this.watchable.countTaken(this.pendingEvents);
     this.queue = [];
+    this.takenBytes = this.queuedBytes;
     this.queuedBytes = 0;
     this.watchable.checkUnsynced();
     return taken;
@@ -157,9 +239,9 @@ export class WatchStream {
   }
 
   /** Queues a response. WatchableStore calls this to deliver events. */
-  push(response: WatchResponse): void {
+  push(response: WatchResponse, bytes = watchResponseBytes(response)): void {
     this.queue.push(response);
-    this.queuedBytes += watchResponseBytes(response);
+    this.queuedBytes += bytes;
     if (this.queue.length === 1) this.onResponses?.();
   }
 

@@ -81,9 +81,14 @@ const EVENT_OVERHEAD_BYTES = 64;
 /** The estimated size of a response, in memory and in a message. */
 export function watchResponseBytes(response: WatchResponse): number {
   if (response.type !== "events") return 0;
-  let bytes = 0;
-  for (const event of response.events) bytes += watchEventBytes(event);
+  let bytes = watchEventsBytes(response.events);
   if (response.rest !== undefined) for (const encoded of response.rest) bytes += encoded.bytes.length;
+  return bytes;
+}
+
+export function watchEventsBytes(events: readonly WatcherEvent[]): number {
+  let bytes = 0;
+  for (const event of events) bytes += watchEventBytes(event);
   return bytes;
 }
 

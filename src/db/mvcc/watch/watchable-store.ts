@@ -1,6 +1,6 @@
 // A store with watchers. A watcher is a position in the revision history. While it keeps up (synced), it is notified
 // immediately; otherwise (unsynced) it reads the history. So a slow watcher misses nothing, and needs no memory for
-// events that its client hasn't read.
+// events that its client hasn't read. A watcher also falls behind if the member has no memory for its events now.
 //
 // Watchers 1, 2 and 3 want key "a", and the client of 3 reads slowly:
 //
@@ -16,7 +16,7 @@ import { GatheredEvents } from "./gathered-events.ts";
 import type { RevisionEvents } from "./history.ts";
 import { HistoryHold } from "./history-hold.ts";
 import { SyncedWatchers } from "./synced-watchers.ts";
-import type { WatcherEvent } from "./watch.ts";
+import { type WatcherEvent, watchEventsBytes } from "./watch.ts";
 import { type StreamOptions, type Watcher, WatchStream } from "./watch-stream.ts";
 
 /**
@@ -61,21 +61,16 @@ interface WatchLimits {
    * history. A value above the store's `keptEventsMax`, which is the default, has no effect.
    */
   readonly announcedEventsMax?: number;
-  /** A watcher is cancelled if the previous values of one revision exceed this size. Default: no limit. */
-  readonly previousBytesMax?: number;
 }
 
-const PREVIOUS_BYTES_MIN = 64 * 1024 * 1024;
+/** Events with their previous values. The list is incomplete if no watcher has had the memory for all of them. */
+interface WithPrevious {
+  readonly events: WatcherEvent[];
+  previousBytes: number;
+}
+
 const TOO_LARGE =
-  "the previous values of one revision do not fit into the member's memory; watch without prevKv, or delete fewer keys at once";
-
-/**
- * Returns `previousBytesMax` for a store that may use `memoryBytesMax`, or any amount if that is 0. One deletion can have
- * all values of the store as its previous values, and they are in memory twice while they are encoded.
- */
-export function previousBytesMaxFor(memoryBytesMax: number): number {
-  return memoryBytesMax === 0 ? Number.POSITIVE_INFINITY : Math.max(PREVIOUS_BYTES_MIN, memoryBytesMax / 2);
-}
+  "the events and previous values of one revision do not fit into the member's memory; watch without prevKv, or delete fewer keys at once";
 
 /** Applies commands and notifies watchers. */
 export class WatchableStore {
@@ -85,9 +80,8 @@ export class WatchableStore {
   private readonly streams = new Set<WatchStream>();
   private readonly streamBytesMax: number;
   private readonly announcedEventsMax: number;
-  private readonly previousBytesMax: number;
   /** The cache of `asRequested`: maps an array of events to the same events with `prevKv`. */
-  private readonly withPrev = new WeakMap<readonly KeyEvent[], readonly WatcherEvent[]>();
+  private readonly withPrev = new WeakMap<readonly KeyEvent[], WithPrevious>();
   /** The pass that stopped in the middle of a revision, if any. The next `syncWatchers` resumes it. */
   private unfinishedPass: Pass | undefined;
   private takenEvents = 0;
@@ -98,17 +92,12 @@ export class WatchableStore {
 
   constructor(
     store: Store,
-    {
-      streamBytesMax = 4_194_304,
-      announcedEventsMax = store.thresholds.keptEventsMax,
-      previousBytesMax = Number.POSITIVE_INFINITY,
-    }: WatchLimits = {},
+    { streamBytesMax = 4_194_304, announcedEventsMax = store.thresholds.keptEventsMax }: WatchLimits = {},
   ) {
     this._store = store;
     this.hold = new HistoryHold(store);
     this.streamBytesMax = streamBytesMax;
     this.announcedEventsMax = announcedEventsMax;
-    this.previousBytesMax = previousBytesMax;
   }
 
   get store(): Store {
@@ -192,7 +181,7 @@ export class WatchableStore {
   replaceStore(store: Store): void {
     this.unsyncAll(this._store.revision + 1);
     this._store.replaced();
-    this.unfinishedPass = undefined;
+    this.abandonPass();
     this._store = store;
     this.hold = new HistoryHold(store);
     this.checkUnsynced();
@@ -230,8 +219,13 @@ export class WatchableStore {
     this.synced.delete(watcher);
     this.unsynced.delete(watcher);
     this.hold.delete(watcher);
-    // Abandoning the pass frees the events that it has gathered.
-    if (this.unfinishedPass?.first === watcher) this.unfinishedPass = undefined;
+    if (this.unfinishedPass?.first === watcher) this.abandonPass();
+  }
+
+  /** Frees the events that the unfinished pass has gathered. */
+  private abandonPass(): void {
+    for (const events of this.unfinishedPass?.gathered.values() ?? []) events.release();
+    this.unfinishedPass = undefined;
   }
 
   isSynced(watcher: Watcher): boolean {
@@ -258,6 +252,7 @@ export class WatchableStore {
       watcher.next = revision;
       this.synced.delete(watcher);
       this.unsynced.add(watcher);
+      if (watcher.stream.wantedBytes > 0) this.hold.add(watcher); // its client may well have kept up
     });
     for (const watcher of oversized) this.endTooLarge(watcher, revision);
   }
@@ -285,15 +280,14 @@ export class WatchableStore {
 
   /** Reads a chunk of the history from the position of `first`, for all unsynced watchers at or after that position. */
   private syncFrom(first: Watcher, eventsMax: number): void {
-    const pass = this.unfinishedPass?.first === first ? this.unfinishedPass : this.beginPass(first);
+    if (this.unfinishedPass?.first !== first) this.abandonPass();
+    const pass = this.unfinishedPass ?? this.beginPass(first);
     this.unfinishedPass = undefined;
-    const { served, gathered } = pass;
+    const { served } = pass;
     // A watcher that misses this part of a revision must not get the rest: it reads the whole revision again later.
     for (const watcher of served) {
       const canReceive = this.unsynced.has(watcher) && watcher.stream.writable && !this.isCompacted(watcher);
-      if (canReceive) continue;
-      served.delete(watcher);
-      gathered.delete(watcher);
+      if (!canReceive) leave(pass, watcher);
     }
 
     // `next` is the first change that this chunk leaves unread, or undefined at the end of the history.
@@ -344,21 +338,22 @@ export class WatchableStore {
   }
 
   /** Adds events of one revision to `gathered`, for each watcher of the pass that wants them. */
-  private gather(
-    { served, index, gathered }: Pass,
-    { revision, events }: RevisionEvents,
-    length: RevisionLength,
-  ): void {
+  private gather(pass: Pass, { revision, events }: RevisionEvents, length: RevisionLength): void {
+    const { served, index, gathered } = pass;
     index.forMatching(events, (watcher, wanted) => {
       if (!served.has(watcher) || watcher.next > revision) return;
-      const watcherEvents = gathered.get(watcher) ?? new GatheredEvents(watcher.stream.encode);
+      const { stream } = watcher;
+      const watcherEvents = gathered.get(watcher) ?? new GatheredEvents(stream);
       gathered.set(watcher, watcherEvents);
       const requested = this.asRequested(watcher, wanted);
-      if (requested !== undefined) watcherEvents.add(requested, length);
-      if (requested !== undefined && watcherEvents.previousBytes <= this.previousBytesMax) return;
-      served.delete(watcher);
-      gathered.delete(watcher);
-      this.endTooLarge(watcher, revision);
+      const addedBytes = watchEventsBytes(requested);
+      if (stream.wantedBytes === 0 && stream.reserve(addedBytes)) return watcherEvents.add(requested, length);
+      const bytes = watcherEvents.bytes + addedBytes;
+      leave(pass, watcher);
+      watcher.next = revision;
+      // While other watchers of the stream continue, this one only has to wait for a later pass.
+      if (bytes > stream.revisionBytesMax) this.endTooLarge(watcher, revision);
+      else if (stream.gatheredBytes === 0) stream.waitForMemory(watcher, { revision, bytes });
     });
   }
 
@@ -377,45 +372,52 @@ export class WatchableStore {
         watcher.next = revision;
         served.delete(watcher);
       }
+      events.release();
     }
     gathered.clear();
   }
 
   /**
-   * Queues a synced watcher's events of the newest revision. Returns false if the watcher's stream is full. If the events
-   * are too large, the watcher is added to `oversized` instead.
+   * Queues a synced watcher's events of the newest revision. Returns false if the watcher's stream is full or lacks
+   * memory. If the events are too large, the watcher is added to `oversized` instead.
    */
   private deliver(watcher: Watcher, wanted: readonly KeyEvent[], oversized: Watcher[]): boolean {
     const { id: watchId, stream } = watcher;
     if (!stream.writable) return false;
     const { revision } = this._store;
     const events = this.asRequested(watcher, wanted);
-    if (events === undefined) {
-      oversized.push(watcher);
+    const bytes = watchEventsBytes(events);
+    if (stream.reserve(bytes)) {
+      stream.push({ type: "events", watchId, revision, storeRevision: revision, events, fragment: false }, bytes);
       return true;
     }
-    stream.push({ type: "events", watchId, revision, storeRevision: revision, events, fragment: false });
-    return true;
+    if (bytes > stream.revisionBytesMax) oversized.push(watcher);
+    else stream.waitForMemory(watcher, { revision, bytes });
+    return bytes > stream.revisionBytesMax;
   }
 
   /**
    * Adds `prevKv` to the events if the watcher has requested it. The result is cached per input array, so that watchers
-   * of the same events share one array, which is then encoded only once. Returns undefined if the
-   * previous values exceed their limit.
+   * of the same events share one array, which is then encoded only once. It stops reading when the stream has no room,
+   * so the result is complete only if the stream can reserve it.
    */
-  private asRequested({ request }: Watcher, events: readonly KeyEvent[]): readonly WatcherEvent[] | undefined {
+  private asRequested({ request, stream }: Watcher, events: readonly KeyEvent[]): readonly WatcherEvent[] {
     if (request.prevKv !== true) return events;
-    const known = this.withPrev.get(events);
-    if (known !== undefined) return known;
-    const completed: WatcherEvent[] = [];
-    let bytes = 0;
-    for (const event of events) {
+    const known = this.withPrev.get(events) ?? { events: [], previousBytes: 0 };
+    this.withPrev.set(events, known);
+    for (const event of events.values().drop(known.events.length)) {
+      if (known.events.length > 0 && !stream.reserve(known.previousBytes)) break;
       const prevKv = this._store.previousOf(event);
-      bytes += prevKv?.value.length ?? 0;
-      if (bytes > this.previousBytesMax) return undefined;
-      completed.push(prevKv === undefined ? event : { ...event, prevKv });
+      known.previousBytes += prevKv?.value.length ?? 0;
+      known.events.push(prevKv === undefined ? event : { ...event, prevKv });
     }
-    this.withPrev.set(events, completed);
-    return completed;
+    return known.events;
   }
+}
+
+/** Removes a watcher from a pass, and frees what it has gathered. */
+function leave({ served, gathered }: Pass, watcher: Watcher): void {
+  served.delete(watcher);
+  gathered.get(watcher)?.release();
+  gathered.delete(watcher);
 }

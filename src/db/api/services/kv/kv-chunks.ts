@@ -5,16 +5,19 @@ import { MessageWriter, type Steps } from "../../../../base/index.ts";
 import {
   type ChunkLimits,
   isRefused,
+  type MemoryMeter,
   type RangeCursor,
   type RangeRequest,
   type Refused,
   type ResponseOp,
+  STEP_UNITS,
   StepBudget,
   type StoreDeleteResult,
   type StoredKeyValue,
   type StoreRangeResult,
   type StoreReader,
   type StoreTxnResult,
+  type TxnRequest,
 } from "../../../mvcc/index.ts";
 import type { Member } from "../../member.ts";
 import { Encoded, UNCHUNKED_BYTES_MAX } from "../../service.ts";
@@ -45,13 +48,16 @@ export function* readRange(
   store: StoreReader,
   request: RangeRequest,
   headerAt: HeaderAt,
-  member?: Pick<Member, "compactionUrgency">,
+  {
+    member,
+    meter = { bytes: 0 },
+  }: { readonly member?: Pick<Member, "compactionUrgency">; readonly meter?: MemoryMeter } = {},
 ): Steps<Encoded | Refused> {
   const cursor = store.openRange(request);
   if (isRefused(cursor)) return cursor;
   let keepsCursorOpen = false;
   try {
-    yield* cursor.prepare(new StepBudget());
+    yield* cursor.prepare(new StepBudget(STEP_UNITS, meter));
     const header = headerAt(cursor.revision);
     const chunks: Uint8Array[] = [];
     let length = 0;
@@ -61,16 +67,22 @@ export function* readRange(
       const chunk = encodeRangeResponse(part, length === 0 ? header : undefined);
       chunks.push(chunk);
       length += chunk.length;
+      meter.bytes += chunk.length;
       // One part per step: each record may cost a page fault.
       if (!cursor.isDone) yield;
     } while (!cursor.isDone && length <= UNCHUNKED_BYTES_MAX);
     if (length <= UNCHUNKED_BYTES_MAX) return Encoded.whole(chunks);
+    let chunkBytesMax = Math.max(...chunks.splice(0).map((chunk) => chunk.length));
+    meter.bytes -= length;
     while (!cursor.isDone) {
       const kvBytes = cursor.nextLengths(CHUNK);
       if (isRefused(kvBytes)) return kvBytes;
-      length += lengthOfRangeResponse(kvBytes, trailingFields(cursor));
+      const chunkBytes = lengthOfRangeResponse(kvBytes, trailingFields(cursor));
+      length += chunkBytes;
+      chunkBytesMax = Math.max(chunkBytesMax, chunkBytes);
       yield;
     }
+    meter.bytes += chunkBytesMax;
     keepsCursorOpen = true;
     const bytesAtStart = store.sizeBytes;
     return new Encoded(readAgain(cursor, header), {
@@ -103,6 +115,17 @@ function readNextPart(cursor: RangeCursor): StoreRangeResult | Refused {
 /** Only the last part has `more` and `count`. */
 function trailingFields({ isDone, more, count }: RangeCursor): Pick<StoreRangeResult, "more" | "count"> {
   return isDone ? { more, count } : { more: false, count: 0 };
+}
+
+/** Executes a read-only transaction, and encodes its etcdserverpb.TxnResponse. */
+export function* readTxn(
+  store: StoreReader,
+  request: TxnRequest,
+  headerAt: HeaderAt,
+  memory: Parameters<StoreReader["readTxn"]>[1],
+): Steps<Encoded | Refused> {
+  const result = yield* store.readTxn(request, memory);
+  return isRefused(result) ? result : yield* encodeTxn(result, headerAt(result.revision));
 }
 
 /** Encodes an etcdserverpb.DeleteRangeResponse. */
@@ -191,18 +214,23 @@ function encodeOpPrefix(type: ResponseOp["type"], length: number): Uint8Array {
   return writer.finish();
 }
 
-/** Splits a list into parts, at least one. */
+/** Splits a list into parts, at least one. It takes the records out of the list, so that they can be freed once encoded. */
 function* splitIntoParts(
-  kvs: readonly StoredKeyValue[],
-): Generator<{ readonly kvs: readonly StoredKeyValue[]; readonly isLast: boolean }> {
+  kvs: StoredKeyValue[],
+): Generator<{ readonly kvs: StoredKeyValue[]; readonly isLast: boolean }, undefined, undefined> {
+  const parts: StoredKeyValue[][] = [];
   let from = 0;
   do {
     let to = from;
     for (let bytes = 0; to < kvs.length && to - from < CHUNK.keysMax && bytes < CHUNK.bytesMax; to++)
       bytes += kvs[to]?.value.length ?? 0;
-    yield { kvs: from === 0 && to === kvs.length ? kvs : kvs.slice(from, to), isLast: to === kvs.length };
+    if (from === 0 && to === kvs.length) return yield { kvs, isLast: true };
+    parts.push(kvs.slice(from, to));
     from = to;
   } while (from < kvs.length);
+  kvs.length = 0;
+  for (let part = parts.shift(); part !== undefined; part = parts.shift())
+    yield { kvs: part, isLast: parts.length === 0 };
 }
 
 function costOf(kvs: readonly StoredKeyValue[]): number {

@@ -25,7 +25,7 @@ export function batchResponses(responses: readonly WatchResponse[]): Iterable<Wa
 
 /**
  * Groups event responses into series of about `SERIES_BYTES`, which are sent together. Other responses, and those that
- * continue in pre-encoded chunks (`rest`), are returned individually.
+ * are large or continue in pre-encoded chunks (`rest`), are returned individually.
  */
 export function groupIntoSeries(
   responses: Iterable<WatchResponse>,
@@ -34,7 +34,8 @@ export function groupIntoSeries(
   let series: EventsResponse[] = [];
   let bytes = SERIES_BYTES; // start as full, so that the first response begins a new series
   for (const response of responses) {
-    if (response.type !== "events" || response.rest !== undefined) {
+    const responseBytes = watchResponseBytes(response);
+    if (response.type !== "events" || response.rest !== undefined || responseBytes > BATCH_BYTES) {
       all.push(response);
       bytes = SERIES_BYTES;
       continue;
@@ -45,7 +46,7 @@ export function groupIntoSeries(
       all.push(series);
     }
     series.push(response);
-    bytes += watchResponseBytes(response);
+    bytes += responseBytes;
   }
   return all;
 }

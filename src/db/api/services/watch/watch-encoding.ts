@@ -6,6 +6,7 @@ import { Event_EventType, type EventSchema, type WatchResponseSchema } from "../
 import { messagePrefixOf, PREFIX_BYTES, writePrefix } from "../../../../protocol/http2/index.ts";
 import {
   type EncodedEvents,
+  type EventsResponse,
   lengthOfKeyValue,
   StepBudget,
   type WatcherEvent,
@@ -55,7 +56,10 @@ export function watchIdOf(value: bigint): WatchId {
 export class WatchEncoder {
   private readonly sharedByEvents = new WeakMap<readonly WatcherEvent[], SharedEncoding>();
   private readonly encodedEvents = new WeakMap<WatcherEvent, Uint8Array>();
-  private readonly chunksByEvents = new WeakMap<readonly WatcherEvent[], readonly EncodedEvents[]>();
+  private readonly chunksByEvents = new WeakMap<
+    readonly WatcherEvent[],
+    { readonly chunks: EncodedEvents[]; count: number }
+  >();
 
   /** etcdserverpb.WatchResponse messages with events, each with gRPC's prefix. */
   encodeEvents(messages: readonly EventsMessage[]): Uint8Array {
@@ -78,25 +82,32 @@ export class WatchEncoder {
     return bytes;
   }
 
-  /** The EventsEncoder of a stream: each chunk is a part of an etcdserverpb.WatchResponse. */
-  encodeChunks(events: readonly WatcherEvent[]): readonly EncodedEvents[] {
-    const cached = this.chunksByEvents.get(events);
-    if (cached !== undefined) return cached;
-    const chunks: EncodedEvents[] = [];
-    let [from, length] = [0, 0];
-    for (const [at, event] of events.entries()) {
-      length += nestedLength(lengthOfEvent(event));
-      if (length < CHUNK_BYTES && at < events.length - 1) continue;
-      chunks.push(encodeEventChunk(events.slice(from, at + 1), length));
-      [from, length] = [at + 1, 0];
+  /** Encodes events as parts of an etcdserverpb.WatchResponse. Concurrent calls for the same events share the work. */
+  *encodeChunks(events: readonly WatcherEvent[], budget = new StepBudget()): Steps<readonly EncodedEvents[]> {
+    const progress = this.chunksByEvents.get(events) ?? { chunks: [], count: 0 };
+    this.chunksByEvents.set(events, progress);
+    while (progress.count < events.length) {
+      const chunk = encodeEventChunk(events, progress.count);
+      progress.chunks.push(chunk);
+      progress.count += chunk.count;
+      if (budget.spend(EVENT_COST * chunk.count + chunk.bytes.length / 1000)) yield;
     }
-    this.chunksByEvents.set(events, chunks);
-    return chunks;
+    return progress.chunks;
   }
 
-  /** One etcdserverpb.WatchResponse whose events continue in chunks of `encodeChunks`. They aren't copied. */
-  encodeWithChunks(message: EventsMessage, chunks: readonly EncodedEvents[]): Encoded {
-    return Encoded.whole([this.encodeEvents([message]).subarray(PREFIX_BYTES), ...chunks.map(({ bytes }) => bytes)]);
+  /** An etcdserverpb.WatchResponse for each part of a large revision. They share their chunks with other watchers. */
+  *encodeLarge(
+    parts: readonly EventsResponse[],
+    { header, watchId }: Pick<EventsMessage, "header" | "watchId">,
+  ): Steps<readonly Encoded[]> {
+    const budget = new StepBudget();
+    const messages: Encoded[] = [];
+    for (const { fragment, events, rest = [] } of parts) {
+      const chunks = [...(yield* this.encodeChunks(events, budget)), ...rest].map(({ bytes }) => bytes);
+      const fields = this.encodeEvents([{ header, watchId, fragment, events: [] }]).subarray(PREFIX_BYTES);
+      messages.push(Encoded.whole([fields, ...chunks]));
+    }
+    return messages;
   }
 
   /** Encodes events in steps, so that `encodeEvents` only has to join them. */
@@ -152,7 +163,11 @@ function encodedHeader(header: HeaderNumbers): Uint8Array {
   return writer.finish();
 }
 
-function encodeEventChunk(events: readonly WatcherEvent[], length: number): EncodedEvents {
+/** Encodes about CHUNK_BYTES of events, starting with `all[from]`. */
+function encodeEventChunk(all: readonly WatcherEvent[], from: number): EncodedEvents {
+  let [to, length] = [from, 0];
+  while (to < all.length && length < CHUNK_BYTES) length += nestedLength(lengthOfEvent(all[to++] as WatcherEvent));
+  const events = all.slice(from, to);
   const writer = new MessageWriter(Buffer.allocUnsafe(length));
   for (const event of events) {
     writer.message(EVENTS_FIELD, lengthOfEvent(event));

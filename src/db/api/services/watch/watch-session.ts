@@ -1,7 +1,7 @@
 // One watch stream of a client: its watchers, and the delivery of their events.
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { type Timer, viewOf } from "../../../../base/index.ts";
+import { runAllSteps, type Timer, viewOf } from "../../../../base/index.ts";
 import {
   type WatchCreateRequest,
   WatchCreateRequest_FilterType,
@@ -78,7 +78,8 @@ export class WatchSession {
     this.options = options;
     this.stream = member.watchable.openStream({
       onResponses: () => void this.flush(),
-      encode: (events) => options.encoder.encodeChunks(events),
+      encode: (events) => runAllSteps(options.encoder.encodeChunks(events)),
+      memory: options.call.memory,
     });
     this.stopListening = member.onUsersChange(() => this.cancelUnauthorizedWatchers());
   }
@@ -199,9 +200,10 @@ export class WatchSession {
     this.flushing = true;
     await undefined; // batches everything that arrives in this turn
     const { responses, encoder, host } = this.options;
-    while (!this.closed && this.stream.hasResponses) {
+    while (!this.closed && (this.stream.hasResponses || this.stream.wantedBytes > 0)) {
       if (!responses.writable) await responses.drain();
       if (this.closed) break;
+      if (!this.stream.hasResponses) await this.waitForMemory();
       for (const next of groupIntoSeries(batchResponses(this.stream.take()))) {
         // The responses already taken wait here; the store's limit per stream bounds them.
         if (!responses.writable) await responses.drain();
@@ -209,13 +211,18 @@ export class WatchSession {
           if (next.some(({ events }) => events.length > EVENTS_AT_ONCE))
             await host.scheduler.runTimeSliced(encoder.encodeAhead(next));
           this.sendEvents(next);
-        } else if (next.type === "events") {
-          await host.scheduler.runTimeSliced(encoder.encodeAhead([next]));
-          this.sendLongRevision(next);
-        } else this.sendNotice(next);
+        } else if (next.type === "events") await this.sendLargeRevision(next);
+        else this.sendNotice(next);
       }
+      this.stream.sent();
     }
     this.flushing = false;
+  }
+
+  private async waitForMemory(): Promise<void> {
+    if (this.stream.wantedBytes === 0) return;
+    await this.options.call.memory?.waitFor(this.stream.wantedBytes).catch(() => undefined); // the call has ended
+    this.stream.resume();
   }
 
   private sendNotice(response: Exclude<WatchResponse, EventsResponse>): void {
@@ -240,16 +247,16 @@ export class WatchSession {
    * Sends all fragments in one turn: etcd's Go client drops the fragments that it has if another response comes between
    * them.
    */
-  private sendLongRevision(response: EventsResponse): void {
+  private async sendLargeRevision(response: EventsResponse): Promise<void> {
+    const { encoder, host, responses } = this.options;
     const watcher = this.byStoreId.get(response.watchId);
     if (watcher === undefined) return; // cancelled while its response waited
-    watcher.isIdle = false;
     const header = this.options.headerAt(response.storeRevision);
     const parts = watcher.fragment ? fragmentResponse(response, this.fragmentBytesMax) : [response];
-    for (const { fragment, events, rest = [] } of parts)
-      this.options.responses.send(
-        this.options.encoder.encodeWithChunks({ header, watchId: watcher.id, fragment, events }, rest),
-      );
+    const messages = await host.scheduler.runTimeSliced(encoder.encodeLarge(parts, { header, watchId: watcher.id }));
+    if (this.byStoreId.get(response.watchId) !== watcher) return;
+    watcher.isIdle = false;
+    for (const message of messages) responses.send(message);
   }
 
   private get fragmentBytesMax(): number {

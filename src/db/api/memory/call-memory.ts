@@ -1,0 +1,177 @@
+// The memory of one call: its request, and a reservation for its response. client-memory.ts has the rules.
+import { RpcError } from "../../../protocol/etcd/index.ts";
+import type { ClientSocket } from "../client-socket.ts";
+import { cancelledError, type ResponseMemory } from "../service.ts";
+import type { ClientMemory, Waiter } from "./client-memory.ts";
+import type { MemoryAccount } from "./memory-account.ts";
+
+/** A request of this size, such as a lease renewal or a health check, is never rejected for lack of memory. */
+export const TINY_REQUEST_BYTES = 1024;
+
+/** The approximate memory of a decoded field. */
+const FIELD_BYTES = 100;
+
+/** The error of a request for which there is no room. It was not executed. */
+export function tooManyRequestsError(): RpcError {
+  return new RpcError("resource-exhausted", "etcdserver: too many requests");
+}
+
+export class CallMemory implements ResponseMemory {
+  readonly account: MemoryAccount;
+  private readonly memory: ClientMemory;
+  private requestBytes = 0;
+  /** The part of `requestBytes` that `admitObjects` has counted. */
+  private objectBytes = 0;
+  private reservedBytes = 0;
+  private waiter: Waiter | undefined;
+  private isClosed = false;
+
+  /** The transport must call `close` when the call ends. */
+  constructor(memory: ClientMemory, socket: ClientSocket) {
+    this.memory = memory;
+    this.account = memory.accountOf(socket);
+  }
+
+  get responseBytesMax(): number {
+    return this.memory.limits.responseBytesMax;
+  }
+
+  get revisionBytesMax(): number {
+    return this.memory.limits.bytesMax;
+  }
+
+  // ---- the request
+
+  /** Counts `bytes` more of the request, and returns true, if there is room for them. */
+  admitRequest(bytes: number): boolean {
+    const { requests } = this.account.usage;
+    const isAdmitted =
+      bytes <= 0 || requests + bytes <= this.memory.smallBytes || this.findRoom(requests - this.requestBytes, bytes);
+    if (isAdmitted) this.countRequest(bytes);
+    return isAdmitted;
+  }
+
+  /**
+   * Admits the objects that a wide request (field-limit.ts) is decoded into. They may be larger than the budget, so
+   * only enough is counted to keep out most others. Throws RpcError.
+   */
+  admitObjects(countFields: (fieldsMax: number) => number): void {
+    const bytes = FIELD_BYTES * countFields(this.responseBytesMax / FIELD_BYTES);
+    const counted = Math.min(bytes, this.memory.limits.bytesMax / 2);
+    if (bytes > this.responseBytesMax || !this.admitRequest(counted)) throw tooManyRequestsError();
+    this.objectBytes += counted;
+  }
+
+  /** Call this when the handler of a stream has finished with a request. */
+  releaseObjects(): void {
+    this.countRequest(-this.objectBytes);
+    this.objectBytes = 0;
+  }
+
+  /** Counts `bytes` more of the request, or fewer if negative, whether or not there is room. */
+  countRequest(bytes: number): void {
+    if (this.isClosed) return;
+    this.requestBytes += bytes;
+    this.account.add("requests", bytes);
+  }
+
+  /**
+   * Call this whenever data arrives, with `cutOff` if a message is still incomplete. `cutOff` must end the call. It is
+   * called if no more data arrives while others need the memory.
+   */
+  awaitData(cutOff: (() => void) | undefined): void {
+    if (!this.isClosed) this.memory.stalled.awaitData(this, cutOff);
+  }
+
+  // ---- ResponseMemory
+
+  reserve(bytes: number): boolean {
+    const { memory, account } = this;
+    if (memory.overdraft === this) account.stalledMs = 0; // the member is working, not waiting for the client
+    if (bytes <= this.reservedBytes) return true;
+    if (this.isClosed || account.isClosed) return false;
+    if (memory.overdraft === this || memory.hasShare(account, bytes - this.reservedBytes)) return this.resize(bytes);
+    return memory.waiters.size === 0 && memory.offersOverdraft(account) && this.overdraw(bytes);
+  }
+
+  admitResponse(bytes: number): boolean {
+    return (bytes <= this.memory.smallBytes && !this.memory.mustRead(this.account)) || this.reserve(bytes);
+  }
+
+  reserveUrgently(bytes: number): boolean {
+    const { memory, account, reservedBytes } = this;
+    if (bytes <= memory.smallBytes) return true;
+    if (this.isClosed || account.isClosed) return false;
+    if (memory.overdraft === this) account.stalledMs = 0;
+    if (memory.overdraft === this || this.findRoom(account.bytes, bytes - reservedBytes)) return this.resize(bytes);
+    return memory.overdraft === undefined && this.overdraw(bytes);
+  }
+
+  async waitFor(bytes: number): Promise<void> {
+    this.shrinkTo(0);
+    if (this.isClosed) throw cancelledError();
+    if (this.reserve(bytes)) return;
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const leave = (): void => {
+      this.memory.waiters.delete(waiter);
+      this.waiter = undefined;
+    };
+    const waiter: Waiter = {
+      account: this.account,
+      bytes,
+      grant: (source) => {
+        leave();
+        if (source === "overdraft") this.overdraw(bytes);
+        else this.resize(bytes);
+        resolve();
+      },
+      cancel: () => {
+        leave();
+        reject(cancelledError());
+      },
+    };
+    this.waiter = waiter;
+    this.memory.waiters.add(waiter);
+    this.memory.stalled.watch();
+    return promise;
+  }
+
+  shrinkTo(bytes: number): void {
+    const { memory, account } = this;
+    if (bytes < this.reservedBytes) this.resize(bytes);
+    // The overdraft is returned as soon as the rest fits into the connection's share.
+    if (memory.overdraft !== this || (bytes > 0 && !memory.hasShare(account, this.reservedBytes))) return;
+    memory.overdraft = undefined;
+    account.add("reserved", this.reservedBytes);
+    memory.freed();
+  }
+
+  close(): void {
+    if (this.isClosed) return;
+    this.waiter?.cancel();
+    this.awaitData(undefined);
+    this.countRequest(-this.requestBytes);
+    this.shrinkTo(0);
+    this.isClosed = true;
+  }
+
+  private findRoom(otherBytes: number, bytes: number): boolean {
+    if (this.memory.hasRoom(otherBytes, bytes)) return true;
+    this.memory.stalled.reclaim(this.account);
+    return this.memory.hasRoom(otherBytes, bytes);
+  }
+
+  private overdraw(bytes: number): true {
+    this.resize(0);
+    this.memory.overdraft = this;
+    this.memory.stalled.overdraftMoved();
+    return this.resize(bytes);
+  }
+
+  private resize(bytes: number): true {
+    const change = bytes - this.reservedBytes;
+    this.reservedBytes = bytes;
+    if (this.memory.overdraft !== this) this.account.add("reserved", change);
+    return true;
+  }
+}
