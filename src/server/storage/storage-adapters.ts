@@ -30,8 +30,6 @@ export interface StorageAdapters {
     options: {
       readonly identity: Identity;
       readonly onFailure: (error: StorageError) => void;
-      /** The space that the engines' file system gains if the log gives up the segments that it retains. */
-      readonly reclaimableBytes?: () => number;
     },
   ): MemberStorage["engines"] & { close(): Promise<void> };
   /** Returns the file system of the log if the store is on another one. Both directories must exist. */

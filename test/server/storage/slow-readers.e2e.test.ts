@@ -5,7 +5,10 @@ import { withoutNamespaces as skip } from "../../support/namespaces.ts";
 import { onVolume } from "./on-volume.ts";
 
 const setUp = `
-  const engine = new DiskEngine(dir + "/store", { onFailure: assert.fail });
+  const { OpenViews } = await import("./src/db/adapters/index.ts");
+  const views = new OpenViews();
+  const engine = new DiskEngine(dir + "/store", { onFailure: assert.fail, views });
+  views.availableBytes = () => Math.max(0, freeBytes(dir) - engine.sizes().checkpointBytes);
   const key = Uint8Array.of(1);
   const overwrite = async (count, bytes = MIB) => {
     for (let round = 0; round < count; round++) {

@@ -9,6 +9,7 @@ const SET_UP = `
   const { eventually } = await import("./test/support/eventually.ts");
   const views = new OpenViews();
   const engine = new DiskEngine(dir + "/store", { onFailure: assert.fail, views });
+  views.availableBytes = () => Math.max(0, freeBytes(dir) - engine.sizes().checkpointBytes);
   const keyOf = (index) => Uint8Array.of(index >> 8, index);
   const commit = (writes) => (engine.commit(writes), engine.flushed());
   const store = async (mib) => {

@@ -2,7 +2,8 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import path from "node:path";
 import { assert, type Steps } from "../../../base/index.ts";
-import { freeSpace } from "../../../platform/files/index.ts";
+import { freeSpace, usableBytes } from "../../../platform/files/index.ts";
+import type { AvailableSpace } from "../../mvcc/index.ts";
 import { type Engines, isEngineName } from "../../replica/index.ts";
 import { CorruptionError, type Identity, StorageError } from "../../wal/index.ts";
 import { freeBytes, makeDirectory, syncNow } from "../directories.ts";
@@ -141,6 +142,15 @@ export class EngineDirectory implements Engines {
   /** Throws system errors. */
   freeBytes(): number {
     return freeBytes(this.directory);
+  }
+
+  /** Throws system errors. */
+  usableBytes(): number {
+    return usableBytes(this.directory);
+  }
+
+  limitViews(availableBytes: AvailableSpace): void {
+    if (this.options.views !== undefined) this.options.views.availableBytes = availableBytes;
   }
 
   /** Rejects with system errors. */

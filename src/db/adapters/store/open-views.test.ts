@@ -1,23 +1,20 @@
 // When a slow reader of the store is aborted to protect the disk.
 import assert from "node:assert/strict";
-import { tmpdir } from "node:os";
-import path from "node:path";
 import { test } from "node:test";
-import { usableBytes } from "../../../platform/files/index.ts";
 import type { DiskView } from "./disk-view.ts";
 import { OpenViews } from "./open-views.ts";
 import type { StoreFile } from "./store-file.ts";
 
 test("space that the log retains for a follower doesn't abort a backup", () => {
-  const freeBytes = usableBytes(tmpdir());
+  const freeBytes = 2 ** 30;
   const file = {
-    path: path.join(tmpdir(), "store.sqlite"),
     sizes: () => ({ bytesOnDisk: 0, bytesInUse: 0, checkpointBytes: 0 }),
     viewGrowthBytes: () => 2 * freeBytes,
   } as StoreFile;
   const abortsWith = (reclaimableBytes: number): boolean => {
     let isAborted = false;
-    const views = new OpenViews(undefined, () => reclaimableBytes);
+    const views = new OpenViews();
+    views.availableBytes = (urgentBytes = 0) => (freeBytes < urgentBytes ? freeBytes : freeBytes + reclaimableBytes);
     const abort: DiskView["abort"] = () => {
       isAborted = true;
     };

@@ -1,10 +1,7 @@
 // The open views of all engines on one disk. A view keeps the pages of an old state, so the files grow with every write
 // until it is closed. Views that are read at the pace of a client or a follower therefore move to a copy of their rows.
 // If the copy does not fit, they are aborted before they fill the disk.
-import { dirname } from "node:path";
-import { usableBytes } from "../../../platform/files/index.ts";
-import { threatensDisk, threatensDiskWhileDeleting, ViewAbortedError } from "../../mvcc/index.ts";
-import { knownFreeBytes } from "../../replica/index.ts";
+import { type AvailableSpace, threatensDisk, threatensDiskWhileDeleting, ViewAbortedError } from "../../mvcc/index.ts";
 import type { DiskView } from "./disk-view.ts";
 import type { PendingRows } from "./pending-rows.ts";
 import type { StoreFile } from "./store-file.ts";
@@ -19,17 +16,19 @@ interface ViewState extends CopySource {
 }
 
 export class OpenViews {
+  /** Set by the running member. Without one, nothing is written while a slow reader has a view. */
+  availableBytes: AvailableSpace = () => Number.POSITIVE_INFINITY;
   /** The views that read an engine's file, oldest first. */
   private readonly views = new Map<DiskView, ViewState>();
   private readonly copies: ViewCopies;
   private readonly onAbort: ((error: ViewAbortedError) => void) | undefined;
-  private readonly reclaimableBytes: () => number;
 
-  /** `reclaimableBytes` is the space that the log gives up when the disk runs low. It counts as free. */
-  constructor(onAbort?: (error: ViewAbortedError) => void, reclaimableBytes = (): number => 0) {
+  constructor(onAbort?: (error: ViewAbortedError) => void) {
     this.onAbort = onAbort;
-    this.reclaimableBytes = reclaimableBytes;
-    this.copies = new ViewCopies((view) => this.views.delete(view), reclaimableBytes);
+    this.copies = new ViewCopies(
+      (view) => this.views.delete(view),
+      (urgentBytes) => this.availableBytes(urgentBytes),
+    );
   }
 
   /** The disk space of the views' copies. They give it up when the disk runs low. */
@@ -65,7 +64,7 @@ export class OpenViews {
   beforeWrite(file: StoreFile, transaction: readonly PendingRows[]): Promise<void> | undefined {
     this.startCopy();
     if (!this.copies.isEmpty) return this.beforeWriteWithCopies(file, transaction);
-    this.abortIfDiskIsLow(file, transaction);
+    this.abortIfDiskIsLow(transaction);
     this.markOutdated(file);
     return undefined;
   }
@@ -88,17 +87,17 @@ export class OpenViews {
     this.startCopy();
     // A copy is written only while there is enough space, so no view needs to be aborted then.
     if (!this.copies.isWriting) {
-      this.abortIfDiskIsLow(file, transaction);
+      this.abortIfDiskIsLow(transaction);
       await file.checkpointed?.();
-      await this.abortCopiesIfDiskIsLow(file);
+      await this.abortCopiesIfDiskIsLow();
     }
     this.markOutdated(file);
   }
 
   /** Aborts the newest views first, and only as many as necessary. */
-  private async abortCopiesIfDiskIsLow(writtenFile: StoreFile): Promise<void> {
+  private async abortCopiesIfDiskIsLow(): Promise<void> {
     for (const view of this.copies.views.toReversed()) {
-      const threat = this.copies.threatTo(writtenFile);
+      const threat = this.copies.threat();
       if (threat === undefined) return;
       this.abort([[view, threat]]);
       await this.copies.released();
@@ -115,7 +114,7 @@ export class OpenViews {
   }
 
   /** Aborts all views that retain space, because SQLite can empty its WAL only when the last of them is closed. */
-  private abortIfDiskIsLow(writtenFile: StoreFile, transaction: readonly PendingRows[]): void {
+  private abortIfDiskIsLow(transaction: readonly PendingRows[]): void {
     const retaining = [...this.views].filter(([, state]) => state.isAbortable && state.status !== "current");
     if (retaining.length === 0) return;
     const retained = { growthBytes: 0, deletedBytes: 0 };
@@ -124,9 +123,9 @@ export class OpenViews {
       if (status === "deleted") retained.deletedBytes += file.sizes().bytesOnDisk + file.viewGrowthBytes();
       else retained.growthBytes += file.viewGrowthBytes();
     }
-    const freeBytes = freeBytesAfterCheckpoint(writtenFile) + this.reclaimableBytes();
+    const freeBytes = this.availableBytes();
     // The milder rule must not keep these views at the expense of those that have copies and no longer grow.
-    const endangersCopies = !this.copies.isEmpty && this.copies.threatTo(writtenFile) !== undefined;
+    const endangersCopies = !this.copies.isEmpty && this.copies.threat() !== undefined;
     const isThreat = endangersCopies || transaction.some(addsRecords) ? threatensDisk : threatensDiskWhileDeleting;
     if (!isThreat(retained, freeBytes)) return;
     const retainedMib = Math.ceil((retained.growthBytes + retained.deletedBytes) / MIB);
@@ -148,9 +147,4 @@ export class OpenViews {
 
 function addsRecords({ writes }: PendingRows): boolean {
   return writes.some(({ table, value }) => table === "key" && value !== undefined);
-}
-
-function freeBytesAfterCheckpoint(file: StoreFile): number {
-  const freeBytes = knownFreeBytes({ freeBytes: () => usableBytes(dirname(file.path)) });
-  return Math.max(0, freeBytes - file.sizes().checkpointBytes);
 }

@@ -2,10 +2,13 @@
 //
 // One copy is written at a time. It starts only if it would leave RESERVE_BYTES free, and is given up as soon as that is
 // no longer true. The view then keeps reading the store's file, as if no copy had been tried.
-import { dirname } from "node:path";
-import { DELETION_DISK_BYTES, RESERVE_BYTES, TRANSFER_RESERVE_BYTES, threatensDisk } from "../../mvcc/index.ts";
-import { knownFreeBytes } from "../../replica/index.ts";
-import { freeBytes } from "../directories.ts";
+import {
+  type AvailableSpace,
+  DELETION_DISK_BYTES,
+  RESERVE_BYTES,
+  TRANSFER_RESERVE_BYTES,
+  threatensDisk,
+} from "../../mvcc/index.ts";
 import type { DiskView } from "./disk-view.ts";
 import type { PendingRows } from "./pending-rows.ts";
 import type { StoreFile } from "./store-file.ts";
@@ -36,14 +39,13 @@ export class ViewCopies {
   /** The copies that occupy disk space. */
   private readonly copies = new Map<ViewCopy, CopySource>();
   private readonly onMoved: (view: DiskView) => void;
-  private readonly reclaimableBytes: () => number;
+  private readonly space: AvailableSpace;
   /** The most disk space that the current transaction can need. */
   private transactionBytes = 0;
 
-  /** `reclaimableBytes` is the space that the log gives up when the disk runs low. */
-  constructor(onMoved: (view: DiskView) => void, reclaimableBytes: () => number) {
+  constructor(onMoved: (view: DiskView) => void, space: AvailableSpace) {
     this.onMoved = onMoved;
-    this.reclaimableBytes = reclaimableBytes;
+    this.space = space;
   }
 
   get isEmpty(): boolean {
@@ -70,7 +72,7 @@ export class ViewCopies {
     if (this.views.length < this.copies.size) return;
     for (const [view, source] of candidates) {
       if (source.wasTried || !isCopyDue(source)) continue;
-      if (canCopyWait(source.dataBytes, source.file.viewGrowthBytes(), this.availableBytes(source.file))) continue;
+      if (canCopyWait(source.dataBytes, source.file.viewGrowthBytes(), this.availableBytes())) continue;
       const isAtLimit = this.copies.size >= COPIES_MAX;
       const obstacle = isAtLimit ? `${COPIES_MAX} other transfers had copies of the store` : this.shortageOf(source);
       if (obstacle === undefined) return this.start(view, source);
@@ -82,7 +84,7 @@ export class ViewCopies {
   async beforeTransaction(transaction: readonly PendingRows[]): Promise<void> {
     for (const [copy, source] of this.copies) {
       if (copy.status !== "writing") continue;
-      const spareBytes = this.availableBytes(source.file) + copy.bytes - source.dataBytes - RESERVE_BYTES;
+      const spareBytes = this.availableBytes() + copy.bytes - source.dataBytes - RESERVE_BYTES;
       if (spareBytes < RESERVE_BYTES) await waitAtMost(copy.written, TRANSACTION_WAIT_MS_MAX);
     }
     this.transactionBytes = diskBytesMax(transaction);
@@ -93,10 +95,10 @@ export class ViewCopies {
     this.transactionBytes = 0;
   }
 
-  /** If the complete copies must make way for the current transaction of `file`, returns the reason. */
-  threatTo(file: StoreFile): string | undefined {
+  /** If the complete copies must make way for the current transaction, returns the reason. */
+  threat(): string | undefined {
     const { bytes } = this;
-    const availableBytes = this.availableBytes(file);
+    const availableBytes = this.availableBytes();
     const isThreat =
       availableBytes < this.transactionBytes || threatensDisk({ growthBytes: 0, deletedBytes: bytes }, availableBytes);
     return isThreat ? shortageText(bytes + this.reserveBytes, bytes + availableBytes) : undefined;
@@ -138,9 +140,9 @@ export class ViewCopies {
   }
 
   /** Returns undefined if the rest of a copy fits. The current transaction needs its space now, and not at the end. */
-  private shortageOf({ file, dataBytes }: CopySource, writtenBytes = 0): string | undefined {
+  private shortageOf({ dataBytes }: CopySource, writtenBytes = 0): string | undefined {
     const neededBytes = Math.max(dataBytes + RESERVE_BYTES, writtenBytes + this.reserveBytes);
-    const availableBytes = this.availableBytes(file) + writtenBytes;
+    const availableBytes = this.availableBytes() + writtenBytes;
     return availableBytes < neededBytes ? shortageText(neededBytes, availableBytes) : undefined;
   }
 
@@ -149,11 +151,8 @@ export class ViewCopies {
     return Math.max(RESERVE_BYTES, this.transactionBytes);
   }
 
-  /** The log needs a moment to give up its segments, so they count only while a write would fit without them. */
-  private availableBytes(file: StoreFile): number {
-    const reportedBytes = knownFreeBytes({ freeBytes: () => freeBytes(dirname(file.path)) });
-    const bytes = Math.max(0, reportedBytes - file.sizes().checkpointBytes);
-    return bytes < Math.max(TRANSFER_RESERVE_BYTES, this.transactionBytes) ? bytes : bytes + this.reclaimableBytes();
+  private availableBytes(): number {
+    return this.space(Math.max(TRANSFER_RESERVE_BYTES, this.transactionBytes));
   }
 
   private withStatus(status: ViewCopy["status"]): readonly ViewCopy[] {

@@ -14,7 +14,10 @@ export interface SpaceParts {
   readonly storage: {
     readonly notes: NoteFiles;
     readonly legacyHistory?: HistoryFacts | undefined;
-    readonly engines: Pick<EngineMaintenance, "sizes" | "freeBytes" | "freeSpace" | "copyBytes">;
+    readonly engines: Pick<
+      EngineMaintenance,
+      "sizes" | "freeBytes" | "freeSpace" | "usableBytes" | "limitViews" | "copyBytes"
+    >;
     readonly logVolume?: Volume | undefined;
   };
   readonly log: Pick<EventLog, "info" | "warn">;
