@@ -24,8 +24,9 @@ export interface RangeStreaming {
 }
 
 /**
- * etcd 3.7's RangeStream: keys in order. The last chunk has the header, the number of keys, and whether the limit cut
- * some off. Ends with "compacted" if the revision is compacted meanwhile.
+ * etcd 3.7's RangeStream. The chunks add up to the response of Range. Every chunk has keys, unless it is the only one.
+ * The last chunk has the header, the number of keys, and whether the limit cut some off. Ends with "compacted" if the
+ * revision is compacted meanwhile.
  */
 export async function streamRange(
   member: Member,
@@ -55,16 +56,20 @@ export async function streamRange(
     requirePermission(member, call, readAccessOf(request));
     const kvs = unwrapResult(cursor.next(CHUNK)).map(keyValueMessage);
     const finalFields = cursor.isDone && { header: headerOf(member, revision), more, count: BigInt(count) };
-    responses.send({ rangeResponse: { kvs, ...finalFields } });
+    // The cursor is done with its last key, so its last chunk is empty only if the whole result is.
+    if (kvs.length > 0 || cursor.isDone) responses.send({ rangeResponse: { kvs, ...finalFields } });
     await responses.drain();
+    // Backpressure does not interrupt a scan of keys that don't exist at this revision.
+    if (!cursor.isDone && !scheduler.hasTime()) await scheduler.nextTurn();
     if (cancelled) return;
   } while (!cursor.isDone);
 }
 
+/** As in etcd, a sort target is accepted if it has no sort order. */
 function hasSortOrFilter(message: pb.RangeRequest): boolean {
   return (
     message.sortOrder === 2 ||
-    message.sortTarget !== 0 ||
+    (message.sortOrder !== 0 && message.sortTarget !== 0) ||
     message.minModRevision !== 0n ||
     message.maxModRevision !== 0n ||
     message.minCreateRevision !== 0n ||
