@@ -111,7 +111,7 @@ export class AuthCalls {
   }
 
   /**
-   * Sets a password, and invalidates all tokens of the user.
+   * Sets a password, and invalidates all tokens of the user. Fails for a user who was created without a password.
    * @throws RpcError if the cluster is unavailable or rejects the request. The code is "failed-precondition" if the
    * user is unknown.
    * @throws IndeterminateError if it is unknown whether the write was applied.

@@ -111,9 +111,9 @@ test("auth apply changes only the users and roles that differ from the file", as
 
   const asRoot = { R: "r2", ETCDCTL_PASSWORD: "r2" };
   assert.equal((await apply(`users: { ${root}, bob: {} }`, asRoot)).stdout, "User bob created\n");
-  const ignored = await apply(`users: { ${root}, bob: { passwordEnv: A } }`, asRoot);
-  assertFails(ignored, 1, /bob can't sign in with the new password/);
-  assert.equal(ignored.stdout, "");
+  const rejected = await apply(`users: { ${root}, bob: { passwordEnv: A } }`, asRoot);
+  assertFails(rejected, 1, /password of user bob, which was created without a password/);
+  assert.equal(rejected.stdout, "");
 
   assertFails(await apply("users: {}"), 2, /needs the user root with the role root/);
   assertFails(await apply(`users: { ${root}, ann: { role: [] } }`), 2, /users\.ann: Unrecognized key: "role"/);

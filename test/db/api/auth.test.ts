@@ -208,7 +208,12 @@ test("a no-password user cannot log in with a password, and root cannot be delet
   const { client, root } = users;
   await client.call(Auth, "userAdd", { name: "certificate", options: { noPassword: true } }, root);
   for (const password of ["", "x"]) assert.equal((await failureOf(users.signIn("certificate", password))).code, 3);
-  await client.call(Auth, "userChangePassword", { name: "certificate", password: "x" }, root);
+  const change = { name: "certificate", password: "x" };
+  const { revision } = users.member.auth;
+  const { code, details } = await failureOf(client.call(Auth, "userChangePassword", change, root));
+  assert.deepEqual([code, users.member.auth.revision], [9, revision]);
+  assert.match(details, /user certificate, which was created without a password: delete the user/);
+  assert.deepEqual(await failureOf(client.call(Auth, "userChangePassword", change, users.ann)), DENIED);
   assert.equal((await failureOf(users.signIn("certificate", "x"))).code, 3);
   const needed = { code: 3, details: "etcdserver: invalid auth management" };
   assert.deepEqual(await failureOf(client.call(Auth, "userDelete", { name: "root" }, root)), needed);

@@ -1,8 +1,8 @@
 // Tests calls with a token on a follower that has not applied `auth enable` yet, and therefore lacks the token key.
 import assert from "node:assert/strict";
-import { Auth, KV, Lock } from "../../../src/protocol/etcd/proto/index.ts";
+import { Auth, Election, KV, Lock } from "../../../src/protocol/etcd/proto/index.ts";
 import { type Stage, testOnStage } from "../../client/virtual-time/stage.ts";
-import { bytes } from "./text.ts";
+import { bytes, text } from "./text.ts";
 
 const ROOT = { name: "root", password: "secret" };
 /** Shorter than an election timeout. */
@@ -43,6 +43,21 @@ for (const lagsBehind of ["the first user", "enabling"] as const) {
   );
 
   testOnStage(
+    `a follower that lags behind ${lagsBehind} serves a lock and a campaign`,
+    async (stage) => {
+      const { token, connection } = await enableDuringLag(stage, lagsBehind);
+      const write = { kind: "write", metadata: { token } } as const;
+      const [{ key }, { leader }] = await Promise.all([
+        connection.unary(Lock.method.lock, { name: bytes("lock") }, write),
+        connection.unary(Election.method.campaign, { name: bytes("election") }, write),
+      ]);
+      assert.match(text(key), /^lock\//);
+      assert.match(text(leader?.key ?? assert.fail()), /^election\//);
+    },
+    THREE_MEMBERS,
+  );
+
+  testOnStage(
     `a follower that lags behind ${lagsBehind} rejects a forged token`,
     async (stage) => {
       const { token, connection } = await enableDuringLag(stage, lagsBehind);
@@ -55,19 +70,18 @@ for (const lagsBehind of ["the first user", "enabling"] as const) {
 }
 
 testOnStage(
-  "a lagging follower repeats neither a cancelled write nor a lock",
+  "a lagging follower executes neither a cancelled write nor a cancelled lock",
   async (stage) => {
     const { token, connection } = await enableDuringLag(stage, "enabling");
     const metadata = { token };
-    const signal = AbortSignal.timeout(100);
+    const cancelled = { kind: "write", metadata, signal: AbortSignal.timeout(100) } as const;
     await Promise.all([
-      assert.rejects(connection.unary(KV.method.put, { key: bytes("new") }, { kind: "write", metadata, signal })),
-      assert.rejects(connection.unary(Lock.method.lock, { name: bytes("lock") }, { kind: "write", metadata }), {
-        code: "unauthenticated",
-      }),
+      assert.rejects(connection.unary(KV.method.put, { key: bytes("new") }, cancelled)),
+      assert.rejects(connection.unary(Lock.method.lock, { name: bytes("new") }, cancelled)),
     ]);
-    await stage.run.sleep(LAG_MS);
-    const { count } = await connection.unary(KV.method.range, { key: bytes("new") }, { kind: "read", metadata });
+    await stage.run.sleep(2 * LAG_MS);
+    const range = { key: bytes("new"), rangeEnd: bytes("nex") };
+    const { count } = await connection.unary(KV.method.range, range, { kind: "read", metadata });
     assert.equal(count, 0n);
   },
   THREE_MEMBERS,

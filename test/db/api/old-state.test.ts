@@ -4,15 +4,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { create, type DescMessage, type MessageInitShape } from "@bufbuild/protobuf";
 import { systemClock } from "../../../src/db/adapters/index.ts";
+import { issueToken } from "../../../src/db/api/access/tokens.ts";
 import { createApi } from "../../../src/db/api/api.ts";
 import { apiOptions, createApiHost, METHODS, type Member, requireUser } from "../../../src/db/api/index.ts";
 import type { Call, Responses } from "../../../src/db/api/service.ts";
 import type { AuthChange } from "../../../src/db/auth/index.ts";
 import type { ReplicatedMember } from "../../../src/db/member/index.ts";
-import { Auth, KV, Lease, Lock } from "../../../src/protocol/etcd/proto/index.ts";
-import { memberInMemory } from "../../support/memory-host.ts";
+import { Auth, KV, Lease, Lock, Watch } from "../../../src/protocol/etcd/proto/index.ts";
+import { memberInMemory, serveMember } from "../../support/memory-host.ts";
 import { wholeReplica } from "../../support/whole-replica.ts";
-import { failureOf } from "./grpc-client.ts";
+import { failureOf, TestClient } from "./grpc-client.ts";
 import { serveFollower, serveJoining } from "./member-states.ts";
 import { DENIED, serveUsers } from "./serve-users.ts";
 import { bytes } from "./text.ts";
@@ -191,4 +192,39 @@ test("a member with a CORRUPT alarm rejects linearizable reads but still serves 
   for (const name of ["/Alarm", "/Status", "/MemberList", "/HashKV", "/Snapshot"]) await call(name);
   await call("/Alarm", { action: DEACTIVATE, alarm: CORRUPT, memberID: member.memberId });
   await call("/Range", EVERY_KEY);
+});
+
+/** Makes a member lag behind `auth enable`, which it applies when it next catches up. Returns root's token. */
+async function lagBehindEnabling(member: ReplicatedMember): Promise<string> {
+  await using ahead = await memberInMemory();
+  apply(ahead.member, ...ENABLE);
+  member.linearize = async () => (member.auth.isEnabled ? undefined : apply(member, ...ENABLE));
+  return issueToken(ahead.member.auth.user("root") ?? assert.fail(), ahead.member, createApiHost(systemClock));
+}
+
+test("a watch with a token survives when a lagging member applies auth enable", async () => {
+  await using served = await serveMember();
+  using client = new TestClient(served.address);
+  const root = { metadata: { token: await lagBehindEnabling(served.member) } };
+  const stream = client.stream(Watch, "watch", root);
+  stream.send({ requestUnion: { case: "createRequest", value: { key: bytes("a") } } });
+  assert.equal((await stream.next()).created, true);
+  await served.member.linearize();
+  await client.call(KV, "put", { key: bytes("a") }, root);
+  const { canceled, events } = await stream.next();
+  assert.deepEqual([canceled, events.length], [false, 1]);
+});
+
+test("a lagging member serves a streamed range with a token", async () => {
+  await using hosted = await memberInMemory();
+  const headers = { token: await lagBehindEnabling(hosted.member) };
+  await callerOf(hosted.member)("/RangeStream", { request: EVERY_KEY, headers });
+});
+
+test("a lagging member rejects a password for a user without one, whom it has not applied yet", async () => {
+  await using hosted = await memberInMemory();
+  const { member } = hosted;
+  member.linearize = async () => apply(member, { type: "user-add", user: "root", passwordHash: undefined });
+  const changed = callerOf(member)("/UserChangePassword", { request: { name: "root" } });
+  await assert.rejects(changed, { code: "failed-precondition", message: /without a password: disable authentication/ });
 });

@@ -5,7 +5,9 @@ import type { AnyMessage, Message } from "../../support/wire/messages.ts";
 import type { RequestOf, Rpc } from "../../support/wire/rpcs.ts";
 import { type Call, type Caller, ENDS, KEYS, type Operation, OperationGenerator } from "./operations.ts";
 
-const USERS = ["root", "ann", "ben", "cat"];
+/** The only user who may have no password. Setting one would fail on Keelson, whereas etcd ignores it. */
+const CERTIFICATE_USER = "cat";
+const USERS = ["root", "ann", "ben", CERTIFICATE_USER];
 const ROLES = ["root", "r1", "r2", "r3"];
 const PASSWORDS = ["1", "2"];
 /** The probability that a request after the setup changes users or roles. */
@@ -36,9 +38,7 @@ class UserGenerator {
     const users = this.#users;
     const roles = ROLES.slice(1, this.#prng.integer({ from: 2, to: ROLES.length }));
     return [
-      ...users.map(
-        (name): Operation => call("UserAdd", name === "cat" ? this.#newUser(name) : { name, password: "1" }),
-      ),
+      ...users.map((name): Operation => call("UserAdd", this.#newUser(name))),
       ...roles.map((name): Operation => call("RoleAdd", { name })),
       call("UserGrantRole", { user: "root", role: "root" }),
       ...users.slice(1).map((user): Operation => call("UserGrantRole", { user, role: this.#prng.pick(roles) })),
@@ -101,7 +101,7 @@ class UserGenerator {
     if (dice < 44) return call("UserGrantRole", { user: name, role });
     if (dice < 52) return call("UserRevokeRole", { name, role });
     if (dice < 70) return call("Authenticate", { name, password: this.#prng.chance(0.8) ? "1" : password });
-    if (dice < 74) return call("UserChangePassword", { name, password });
+    if (dice < 74) return call("UserChangePassword", { name: name === CERTIFICATE_USER ? "ben" : name, password });
     if (dice < 78) return call("UserDelete", { name });
     if (dice < 81) return call("UserAdd", this.#newUser(this.#prng.chance(0.1) ? "" : name));
     if (dice < 87) return call("RoleDelete", { role });
@@ -111,7 +111,9 @@ class UserGenerator {
   }
 
   #newUser(name: string): Message<"AuthUserAddRequest"> {
-    return this.#prng.chance(0.4) ? { name, options: { no_password: true } } : { name, password: "1" };
+    return name === CERTIFICATE_USER && this.#prng.chance(0.4)
+      ? { name, options: { no_password: true } }
+      : { name, password: "1" };
   }
 
   #grant(name: string): Call {

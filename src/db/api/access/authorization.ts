@@ -5,7 +5,7 @@
 // calls `requirePermission` or `requireAuth` in the same event loop iteration as the read.
 
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
-import { Election, Health, Lock } from "../../../protocol/etcd/proto/index.ts";
+import { Election, Health, Lease, Lock } from "../../../protocol/etcd/proto/index.ts";
 import type { Access, AuthRefusal, Principal } from "../../auth/index.ts";
 import { clientProfileOf } from "../client-profile.ts";
 import { tooManyFieldsError } from "../field-limit.ts";
@@ -106,6 +106,8 @@ function withRequirement(method: BoundMethod, requirement: AuthRequirement, opti
   // "Root of this member" calls bypass the log, so no later check would correct a member that hasn't applied the first
   // user yet.
   const canSkipCheck = (): boolean => requirement !== "root of this member" && canSkipAuth(member);
+  // A stream cannot be repeated. Lease renewals need not wait, because each one verifies the token again.
+  const mustCatchUp = (call: Call): boolean => method.service !== Lease.typeName && mayLagBehindEnabling(member, call);
   switch (method.kind) {
     case "unary": {
       // Fast path: if there are no users, the handler runs synchronously.
@@ -113,17 +115,19 @@ function withRequirement(method: BoundMethod, requirement: AuthRequirement, opti
         canSkipCheck()
           ? method.handle(request, call)
           : authorize(call, requirement, options).then(() => method.handle(request, call));
-      // A lock or a campaign can be denied after it has joined the queue, and would then wait for its own key.
-      if (method.service === Lock.typeName || method.service === Election.typeName)
-        return { ...method, handle: attempt };
-      const handle: typeof method.handle = (request, call) =>
-        member.auth.isEnabled || tokenOf(call) === undefined
-          ? attempt(request, call)
-          : repeatOnceEnabled(member, call, () => attempt(request, call));
+      // A lock or a campaign can be denied after it has joined the queue, and would then wait for its own key. So it
+      // cannot be repeated, and catches up first. It needs a leader in any case.
+      const isQueued = method.service === Lock.typeName || method.service === Election.typeName;
+      const handle: typeof method.handle = (request, call) => {
+        if (!mayLagBehindEnabling(member, call)) return attempt(request, call);
+        if (isQueued) return unlessCancelled(call, member.linearize()).then(() => attempt(request, call));
+        return repeatOnceEnabled(member, call, () => attempt(request, call));
+      };
       return { ...method, handle };
     }
     case "server_stream": {
       const handle: typeof method.handle = async (request, responses, call) => {
+        if (mustCatchUp(call)) await unlessCancelled(call, linearizeIfPossible(member));
         if (!canSkipCheck()) await authorize(call, requirement, options);
         return method.handle(request, responses, call);
       };
@@ -131,6 +135,7 @@ function withRequirement(method: BoundMethod, requirement: AuthRequirement, opti
     }
     default: {
       const handle: typeof method.handle = async (requests, responses, call) => {
+        if (mustCatchUp(call)) await unlessCancelled(call, linearizeIfPossible(member));
         if (!canSkipCheck()) await authorize(call, requirement, options);
         return method.handle(requests, responses, call);
       };
@@ -140,9 +145,16 @@ function withRequirement(method: BoundMethod, requirement: AuthRequirement, opti
 }
 
 /**
- * Runs a call that has a token while authentication is disabled on this member. If the member merely lags behind
- * `auth enable`, it cannot verify the token yet, so the call is denied, without effect, and must be repeated. Catching
- * up first would delay every call of a client that keeps its token after `auth disable`.
+ * Whether a call has a token while authentication is disabled on this member. Either the client has kept its token
+ * after `auth disable`, or this member lags behind `auth enable`, and cannot verify the token yet.
+ */
+function mayLagBehindEnabling(member: Member, call: Call): boolean {
+  return !member.auth.isEnabled && tokenOf(call) !== undefined;
+}
+
+/**
+ * Runs a call, and repeats it if it was denied, without effect, because this member lagged behind `auth enable`.
+ * Catching up first would delay every call of a client that keeps its token after `auth disable`.
  */
 async function repeatOnceEnabled<Result>(
   member: Member,
@@ -232,7 +244,7 @@ function checkRequirement({ auth }: Member, caller: Caller, requirement: AuthReq
     : auth.refusalUnlessRoot(principal);
 }
 
-/** Waits for the latest state unless there is no leader, so that a member can be backed up without a quorum. */
+/** Waits for the latest state unless there is no leader, so that backups and watches work without a quorum. */
 async function linearizeIfPossible(member: Member): Promise<void> {
   if (member.leader === 0n) return;
   const leaderLost = Promise.withResolvers<void>();

@@ -77,6 +77,10 @@ export function authService(member: Member, { host, bcryptCost, jwt }: ApiContex
     async userChangePassword({ name, ...newPassword }, call) {
       const passwordHash =
         newPassword.password === "" && newPassword.hashedPassword === "" ? "" : await hashOf(newPassword);
+      // Applying the command would leave such a user without a password, and report success.
+      await member.linearize();
+      requireAuth(member, call, "root");
+      if (requireFound(member.auth.user(name), "user").passwordHash === undefined) throw noPasswordError(name);
       return applyChange({ type: "user-password", user: name, passwordHash }, call);
     },
     userGrantRole: ({ user, role }, call) => applyChange({ type: "user-grant", user, role }, call),
@@ -129,6 +133,17 @@ async function signIn(
     if (auth.tokenKey.length === 0 || auth.user(name)?.since !== user.since) continue;
     return jwt === undefined ? issueToken(user, member, host) : issueJwt(user, auth, jwt, host);
   }
+}
+
+function noPasswordError(name: string): RpcError {
+  const remedy =
+    name === ROOT
+      ? "disable authentication, delete root, and add it again with a password"
+      : "delete the user, and add it again with a password";
+  return new RpcError(
+    "failed-precondition",
+    `cannot set the password of user ${name}, which was created without a password: ${remedy}`,
+  );
 }
 
 function requireFound<Known>(found: Known | undefined, kind: "user" | "role"): Known {
