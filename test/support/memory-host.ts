@@ -189,6 +189,11 @@ export class HostedMember implements AsyncDisposable {
     return this.#run.running.member;
   }
 
+  /** The member's storage, which a test can open while the member is stopped. */
+  get disk(): MemberDisk {
+    return this.#disk;
+  }
+
   /** The clock from the most recent start. */
   get clock(): RunClock {
     return this.#run.clock;

@@ -3,6 +3,7 @@ import { type AccessEvent, withAccessLog } from "./access/access-log.ts";
 import { AdminLog, type WriteLogLine } from "./access/admin-log.ts";
 import { withAuthorization } from "./access/authorization.ts";
 import { Admission } from "./admission.ts";
+import { withExpiryCheck } from "./expiry-check.ts";
 import type { Member } from "./member.ts";
 import type { ApiContext } from "./options.ts";
 import type { BoundMethod } from "./service.ts";
@@ -47,7 +48,7 @@ export function createApi(member: Member, context: ApiContext, logs: CallLogs = 
   return guardMethods(methods, member, context, logs);
 }
 
-/** Puts the logs, admission control and authorization in front of the handlers. */
+/** Puts the logs, admission control, authorization and the expiry check in front of the handlers. */
 export function guardMethods(
   methods: readonly BoundMethod[],
   member: Member,
@@ -59,6 +60,7 @@ export function guardMethods(
   const adminLog = logAdminCall && new AdminLog(member, clock, logAdminCall);
   // A call passes through these wrappers from the last to the first.
   const served = methods
+    .map((method) => withExpiryCheck(method, member, context))
     .map((method) => admission.guard(method, "authorized"))
     .map((method) => withAuthorization(method, { member, ...context }))
     .map((method) => admission.guard(method, "arrived"))

@@ -13,6 +13,7 @@ import {
 import { fixedAvailability } from "./availability.ts";
 import { type MemberConfig, replicaOptions } from "./config.ts";
 import { notedClock } from "./duties/clock-note.ts";
+import { ExpiredKeys } from "./expired-keys.ts";
 import type { MemberStorage, PeerLinks } from "./ports.ts";
 import { ReplicatedMember } from "./replicated-member.ts";
 import type { MemberHost, RunningMember } from "./start-member.ts";
@@ -32,15 +33,17 @@ const NO_PEERS: PeerLinks = {
 
 /**
  * Replays the log, and starts serving reads. Linearizable reads are available only if this member is the only voter,
- * because only then is its log certain to contain every acknowledged write.
+ * because only then is its log certain to contain every acknowledged write. They fail if they depend on a key
+ * that has expired, because this member cannot delete it.
  */
 export function startReadOnlyMember(config: MemberConfig, { clock, storage, api }: ReadOnlyHost): RunningMember {
   const { clusterId, backupCluster, memberId, engines } = storage;
   const isAlone = isOnlyVoter(nodeIdOf(memberId), storage);
   // A sole voter is its own quorum, so its whole log counts as committed.
   const recovered = isAlone ? withAllCommitted(storage.recovered) : storage.recovered;
-  const replica = offlineReplica(config, { ...storage, recovered }, notedClock(storage.notes, clock));
-  replayLog(replica);
+  const now = clock.now();
+  const replica = offlineReplica(config, { ...storage, recovered }, { clock: notedClock(storage.notes, clock), now });
+  replayLog(replica, now);
   // A member that still needs its initial catch-up cannot complete it without peers, so calls should not wait for it.
   const firstCatchUp = storage.needsCatchUp ? { isDone: isAlone, awaited: Promise.resolve() } : undefined;
   // This stub acts like a ReplicaLoop that has ended, so every request that would change the replica is rejected.
@@ -51,8 +54,11 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
   const availability = replica.awaitsHistory
     ? { ...fixedAvailability("disk-full"), awaits: "history" as const }
     : fixed;
+  const timing = { clock, offsetMs: replica.clockState.offsetMs, graceMs: config.electionTimeoutMs };
+  const expiredKeys = availability.outage === undefined ? new ExpiredKeys(replica.watchable.store, timing) : undefined;
+  const parts = { clusterId, backupCluster, memberId, replica, loop, clock, peers: NO_PEERS, engines };
   const member = new ReplicatedMember(
-    { clusterId, backupCluster, memberId, replica, loop, clock, peers: NO_PEERS, engines, firstCatchUp, availability },
+    { ...parts, firstCatchUp, availability, expiredKeys },
     { ...config, readOnly: { isAlone } },
   );
   api.serve(member);
@@ -69,20 +75,21 @@ export function startReadOnlyMember(config: MemberConfig, { clock, storage, api 
   };
 }
 
-/** Creates a replica for reading only. Call `replayLog` to bring its store up to date, and never pass it any events. */
+/**
+ * Creates a replica for reading only. Call `replayLog` to bring its store up to date, and never pass it any events.
+ * Time doesn't pass for it: `now` only relates the cluster time to the caller's monotonic clock.
+ */
 export function offlineReplica(
   config: MemberConfig,
   storage: ReplicaStorage & { readonly memberId: MemberId },
-  clock?: ClockState,
+  { clock, now = 0 }: { readonly clock?: ClockState | undefined; readonly now?: number } = {},
 ): Replica {
-  const now = 0; // time doesn't pass for an offline replica
   // The replica starts no election and sends no messages, so the random seed doesn't matter.
   return new Replica({ ...replicaOptions(config, storage, new Prng(0)), clock }, storage, now);
 }
 
 /** Applies all committed entries. Throws if an entry can't be applied, which may leave that entry partly applied. */
-export function replayLog(replica: Replica): void {
-  const now = 0; // time doesn't pass for an offline replica
+export function replayLog(replica: Replica, now = 0): void {
   while (replica.appliedIndex < replica.commitIndex) {
     replica.takeEffects(now);
     replica.flush(now); // finishes a command that is applied in chunks
