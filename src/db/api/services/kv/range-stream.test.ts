@@ -80,7 +80,8 @@ test("the chunks add up to Range's response, and only a sole chunk is empty", as
     assert.deepEqual(totals.pop(), [whole.header, whole.more, whole.count], name);
     for (const earlier of totals) assert.deepEqual(earlier, [undefined, false, 0n], name);
   }
-  for (const fields of [{ sortOrder: 2 }, { sortOrder: 1, sortTarget: 3 }, { minModRevision: 1n }])
+  const unsupported: readonly Request[] = [{ sortOrder: 2 }, { sortOrder: 1, sortTarget: 3 }, { minModRevision: 1n }];
+  for (const fields of unsupported)
     await assert.rejects(chunksOf(served.member, Object.assign({}, EVERY_KEY, fields)), { code: "unimplemented" });
 });
 
