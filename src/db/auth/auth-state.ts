@@ -20,6 +20,7 @@ import {
 } from "./auth-change.ts";
 import { type AuthRecord, NO_USERS, readRecord, writeRecord } from "./auth-codec.ts";
 import { KeySet } from "./key-set.ts";
+import { NamedList } from "./named-list.ts";
 
 /** The name of the auth record in the store's metadata. */
 export const AUTH_META_KEY = "auth";
@@ -27,8 +28,6 @@ export const AUTH_META_KEY = "auth";
 export const ROOT = "root";
 
 type Refused = { readonly refused: AuthRefusal };
-
-const refuse = (refused: AuthRefusal): Refused => ({ refused });
 
 /** Returns the changes that add the user root, and enable authentication. The first login sets the token key. */
 export function enablingWithRoot(passwordHash: string): readonly AuthChange[] {
@@ -51,9 +50,10 @@ export type AuthReader = Omit<AuthState, "apply">;
 /** The auth state of one store. A new store needs a new instance. */
 export class AuthState {
   private readonly store: Store;
-  private record: AuthRecord;
-  private readonly _users = new Map<string, User>();
-  private readonly _roles = new Map<string, AuthRole>();
+  private settings: Omit<AuthRecord, "users" | "roles">;
+  private readonly _users: NamedList<User>;
+  private readonly _roles: NamedList<AuthRole>;
+  private _restrictedAt: number;
   /** Caches `grantsOf` by role list, because many users have the same roles. Every auth change clears the cache. */
   private readonly grants = new Map<string, Grants>();
 
@@ -62,33 +62,41 @@ export class AuthState {
     const bytes = store.getMeta(AUTH_META_KEY);
     const record = bytes === undefined ? NO_USERS : readRecord(bytes);
     assert(record !== undefined, "the users in the store have a known format");
-    this.record = record;
-    this.rebuildIndexes();
+    const { users, roles, ...settings } = record;
+    this.settings = settings;
+    this._users = new NamedList(users);
+    this._roles = new NamedList(roles);
+    this._restrictedAt = settings.revision;
   }
 
   /** Whether users must sign in. */
   get isEnabled(): boolean {
-    return this.record.isEnabled;
+    return this.settings.isEnabled;
   }
 
   /** The auth revision, which increases whenever users, roles or permissions change. */
   get revision(): number {
-    return this.record.revision;
+    return this.settings.revision;
+  }
+
+  /** An auth revision since which users and roles have only gained access. Enabling authentication does not count. */
+  get restrictedAt(): number {
+    return this._restrictedAt;
   }
 
   /** The key that signs tokens, or an empty array if there is none. It must never appear in a log line or a backup. */
   get tokenKey(): Uint8Array {
-    return this.record.tokenKey;
+    return this.settings.tokenKey;
   }
 
   /** Sorted by name. */
   get users(): readonly User[] {
-    return this.record.users;
+    return this._users.all;
   }
 
   /** Sorted by name. */
   get roles(): readonly AuthRole[] {
-    return this.record.roles;
+    return this._roles.all;
   }
 
   user(name: string): User | undefined {
@@ -123,14 +131,13 @@ export class AuthState {
   }
 
   apply({ change, by }: AuthCommand & WithPrincipal): AuthResult | Refused {
-    const refused = this.refusalUnlessRoot(by);
-    if (refused !== undefined) return refuse(refused);
-    const changed = this.recordAfter(change);
-    if ("refused" in changed) return changed;
-    if (changed !== this.record) {
-      this.record = changed;
-      this.rebuildIndexes();
-      this.store.putMeta(AUTH_META_KEY, writeRecord(changed));
+    const before = this.settings;
+    const refused = this.refusalUnlessRoot(by) ?? this.execute(change);
+    if (refused !== undefined) return { refused };
+    if (this.settings !== before) {
+      this.grants.clear();
+      // The record holds all users and roles, so encoding it for each change would take quadratic time.
+      this.store.deferMeta(AUTH_META_KEY, () => writeRecord({ ...this.settings, users: this.users, roles: this.roles }));
     }
     return { type: "auth" };
   }
@@ -168,122 +175,119 @@ export class AuthState {
     return allowed.includesAll((from) => this.store.leaseKeyFrom(access.lease, from));
   }
 
-  /**
-   * Returns the record after a change, or a refusal. If the change has no effect, returns the current record itself.
-   */
-  private recordAfter(change: AuthChange): AuthRecord | Refused {
-    const record = this.record;
+  /** Makes a change, or returns a refusal and changes nothing. Every change with an effect replaces `settings`. */
+  private execute(change: AuthChange): AuthRefusal | undefined {
     switch (change.type) {
       case "enable":
-        return this.withAuthEnabled(change.tokenKey);
+        return this.enable(change.tokenKey);
       case "disable":
-        return record.isEnabled ? this.next({ isEnabled: false, tokenKey: new Uint8Array(0) }) : record;
+        if (this.isEnabled) this.advance("restricts", { isEnabled: false, tokenKey: new Uint8Array(0) });
+        return undefined;
       case "token-key":
-        return record.isEnabled && record.tokenKey.length === 0 ? { ...record, tokenKey: change.tokenKey } : record;
+        if (this.isEnabled && this.tokenKey.length === 0) this.settings = { ...this.settings, tokenKey: change.tokenKey };
+        return undefined;
       case "rotate-token-key":
-        return record.isEnabled ? this.withTokenKey(change.tokenKey) : refuse("not-enabled");
+        return this.rotateTokenKey(change.tokenKey);
       case "user-add":
       case "user-password":
       case "user-delete":
       case "user-grant":
       case "user-revoke":
-        return this.withUser(change);
+        return this.changeUser(change);
       default:
-        return this.withRole(change);
+        return this.changeRole(change);
     }
   }
 
-  private withAuthEnabled(tokenKey: Uint8Array): AuthRecord | Refused {
-    if (this.isEnabled) return this.record;
+  private enable(tokenKey: Uint8Array): AuthRefusal | undefined {
+    if (this.isEnabled) return undefined;
     const root = this._users.get(ROOT);
-    if (root === undefined) return refuse("root-user-missing");
-    return root.roles.includes(ROOT) ? { ...this.record, isEnabled: true, tokenKey } : refuse("root-role-missing");
+    if (root === undefined) return "root-user-missing";
+    if (!root.roles.includes(ROOT)) return "root-role-missing";
+    this.settings = { ...this.settings, isEnabled: true, tokenKey };
+    return undefined;
   }
 
   /**
    * Rotates the token key. A lagging member still accepts tokens signed with the old key, and proposes their commands.
    * Updating every user's `since` makes all members reject those commands, and ends the calls that use such tokens.
    */
-  private withTokenKey(tokenKey: Uint8Array): AuthRecord {
-    return this.next({ tokenKey, users: this.users.map((user) => ({ ...user, since: this.revision + 1 })) });
+  private rotateTokenKey(tokenKey: Uint8Array): AuthRefusal | undefined {
+    if (!this.isEnabled) return "not-enabled";
+    this._users.update((user) => ({ ...user, since: this.revision + 1 }));
+    return this.advance("restricts", { tokenKey });
   }
 
-  private withUser(change: Extract<AuthChange, { readonly user: string }>): AuthRecord | Refused {
+  private changeUser(change: Extract<AuthChange, { readonly user: string }>): AuthRefusal | undefined {
     const { user: name } = change;
     const user = this._users.get(name);
     if (change.type === "user-add") {
-      if (user !== undefined) return refuse("user-exists");
-      const { passwordHash } = change;
-      return this.withUsers([...this.users, { name, roles: [], passwordHash, since: this.revision + 1 }]);
+      if (user !== undefined) return "user-exists";
+      this._users.set({ name, roles: [], passwordHash: change.passwordHash, since: this.revision + 1 });
+      return this.advance("extends");
     }
     const isRootNeeded = this.isEnabled && name === ROOT;
-    if (change.type === "user-delete" && isRootNeeded) return refuse("root-is-needed");
-    if (change.type === "user-revoke" && isRootNeeded && change.role === ROOT) return refuse("root-is-needed");
-    if (user === undefined) return refuse("user-not-found");
-    const others = this.users.filter((other) => other !== user);
+    if (change.type === "user-delete" && isRootNeeded) return "root-is-needed";
+    if (change.type === "user-revoke" && isRootNeeded && change.role === ROOT) return "root-is-needed";
+    if (user === undefined) return "user-not-found";
     switch (change.type) {
       case "user-delete":
-        return this.withUsers(others);
+        this._users.sort();
+        this._users.delete(name);
+        return this.advance("restricts");
       case "user-password": {
         // As in etcd, a user who signs in by certificate only doesn't get a password this way.
         const passwordHash = user.passwordHash === undefined ? undefined : change.passwordHash;
-        return this.withUsers([...others, { ...user, passwordHash, since: this.revision + 1 }]);
+        this._users.set({ ...user, passwordHash, since: this.revision + 1 });
+        return this.advance("restricts");
       }
       case "user-grant":
-        if (change.role !== ROOT && !this._roles.has(change.role)) return refuse("role-not-found");
-        if (user.roles.includes(change.role)) return this.record;
-        return this.withUsers([...others, { ...user, roles: [...user.roles, change.role].sort() }]);
+        if (change.role !== ROOT && this._roles.get(change.role) === undefined) return "role-not-found";
+        if (user.roles.includes(change.role)) return undefined;
+        this._users.set({ ...user, roles: [...user.roles, change.role].sort() });
+        return this.advance("extends");
       default:
-        if (!user.roles.includes(change.role)) return refuse("role-not-granted");
-        return this.withUsers([...others, { ...user, roles: user.roles.filter((role) => role !== change.role) }]);
+        if (!user.roles.includes(change.role)) return "role-not-granted";
+        this._users.set(withoutRole(user, change.role));
+        return this.advance("restricts");
     }
   }
 
-  private withRole(change: Exclude<Extract<AuthChange, { readonly role: string }>, { readonly user: string }>) {
+  private changeRole(
+    change: Exclude<Extract<AuthChange, { readonly role: string }>, { readonly user: string }>,
+  ): AuthRefusal | undefined {
     const { role: name } = change;
     const role = this._roles.get(name);
     if (change.type === "role-add") {
-      return role === undefined ? this.withRoles([...this.roles, { name, permissions: [] }]) : refuse("role-exists");
+      if (role !== undefined) return "role-exists";
+      this._roles.set({ name, permissions: [] });
+      return this.advance("extends");
     }
-    if (change.type === "role-delete" && this.isEnabled && name === ROOT) return refuse("root-is-needed");
-    if (role === undefined) return refuse("role-not-found");
-    const others = this.roles.filter((other) => other !== role);
+    if (change.type === "role-delete" && this.isEnabled && name === ROOT) return "root-is-needed";
+    if (role === undefined) return "role-not-found";
     if (change.type === "role-delete") {
-      const users = this.users.map((user) => ({ ...user, roles: user.roles.filter((held) => held !== name) }));
-      return this.next({ roles: others, users });
+      this._roles.delete(name);
+      this._users.update((user) => withoutRole(user, name));
+      return this.advance("restricts");
     }
     const rest = role.permissions.filter((permission) => !isSameRange(permission, change.permission));
-    if (change.type === "role-revoke") {
-      if (rest.length === role.permissions.length) return refuse("permission-not-granted");
-      return this.withRoles([...others, { name, permissions: rest }]);
-    }
-    return this.withRoles([...others, { name, permissions: [...rest, change.permission].sort(byKey) }]);
+    const isNewRange = rest.length === role.permissions.length;
+    if (change.type === "role-revoke" && isNewRange) return "permission-not-granted";
+    const permissions = change.type === "role-revoke" ? rest : [...rest, change.permission].sort(byKey);
+    this._roles.set({ name, permissions });
+    return this.advance(isNewRange ? "extends" : "restricts");
   }
 
-  private withUsers(users: readonly User[]): AuthRecord {
-    return this.next({ users: users.toSorted(byName) });
-  }
-
-  private withRoles(roles: readonly AuthRole[]): AuthRecord {
-    return this.next({ roles: roles.toSorted(byName) });
-  }
-
-  /** Returns a copy of the record with `change` applied and the revision incremented. */
-  private next(change: Partial<AuthRecord>): AuthRecord {
-    return { ...this.record, ...change, revision: this.revision + 1 };
-  }
-
-  /** Rebuilds the lookup maps from the record. */
-  private rebuildIndexes(): void {
-    this._users.clear();
-    this._roles.clear();
-    this.grants.clear();
-    for (const user of this.users) this._users.set(user.name, user);
-    for (const role of this.roles) this._roles.set(role.name, role);
+  /** Increments the auth revision after a change. A change "restricts" if it may take access away from a user. */
+  private advance(effect: "extends" | "restricts", changed: Partial<AuthState["settings"]> = {}): undefined {
+    this.settings = { ...this.settings, ...changed, revision: this.revision + 1 };
+    if (effect === "restricts") this._restrictedAt = this.revision;
   }
 }
 
-const byName = (a: { readonly name: string }, b: { readonly name: string }): number => (a.name < b.name ? -1 : 1);
+function withoutRole(user: User, role: string): User {
+  return user.roles.includes(role) ? { ...user, roles: user.roles.filter((held) => held !== role) } : user;
+}
 
 const byKey = (a: KeyPermission, b: KeyPermission): number => {
   const one = keyInterval(a.key, a.rangeEnd).from;
