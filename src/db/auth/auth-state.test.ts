@@ -4,8 +4,8 @@ import { ByteReader, ByteWriter } from "../../base/index.ts";
 import { BoltFile, MemoryEngine, Store } from "../mvcc/index.ts";
 import { readAccessOf } from "./accesses.ts";
 import { type AuthChange, NO_SUCH_USER, type Principal } from "./auth-change.ts";
-import { readPrincipal, writePrincipal } from "./auth-codec.ts";
-import { AuthState } from "./auth-state.ts";
+import { NO_USERS, readPrincipal, writePrincipal, writeRecord } from "./auth-codec.ts";
+import { AUTH_META_KEY, AuthState } from "./auth-state.ts";
 import { authBucketsOf, restoreUsers } from "./backup.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -153,4 +153,59 @@ test("a password change invalidates the user's existing principal", () => {
   assert.equal(auth.refusalUnlessRoot(root), undefined);
   change(auth, { type: "user-password", user: "root", passwordHash: "$2a$04$other" });
   assert.equal(auth.refusalUnlessRoot(root), "principal-stale");
+});
+
+test("users and roles are encoded once per commit, and no hash or read misses a change", (t) => {
+  const observers: readonly ((store: Store) => unknown)[] = [
+    (store) => store.hash(),
+    (store) => store.deferHash().hash,
+    (store) => store.getMeta(AUTH_META_KEY),
+    (store) => {
+      store.commit(1);
+      return [...store.snapshot()];
+    },
+  ];
+  for (const observe of observers) {
+    const { store, auth } = withUsers();
+    const putMeta = t.mock.method(store, "putMeta");
+    for (const role of ["c", "a", "b"]) change(auth, { type: "role-add", role });
+    const { isEnabled, revision, tokenKey, users, roles } = auth;
+    const eager = new Store(new MemoryEngine());
+    eager.putMeta(AUTH_META_KEY, writeRecord({ isEnabled, revision, tokenKey, users, roles }));
+    assert.equal(store.pendingWrites, eager.pendingWrites);
+    assert.deepEqual(observe(store), observe(eager));
+    assert.equal(putMeta.mock.callCount(), 1);
+  }
+});
+
+test("restored lists keep their stored order until a change sorts them", () => {
+  const store = new Store(new MemoryEngine());
+  const users = ["a", "Ａ", "😀"].map((name) => ({ name, roles: ["a"], passwordHash: "", since: 1 }));
+  const roles = users.map(({ name }) => ({ name, permissions: [] }));
+  store.putMeta(AUTH_META_KEY, writeRecord({ ...NO_USERS, users, roles }));
+  const auth = new AuthState(store);
+  const names = () => [auth.users, auth.roles].map((list) => list.map(({ name }) => name).join(""));
+  change(auth, { type: "role-delete", role: "a" });
+  assert.deepEqual(names(), ["aＡ😀", "Ａ😀"]);
+  change(auth, { type: "user-delete", user: "a" }, { type: "role-add", role: "b" });
+  assert.deepEqual(names(), ["😀Ａ", "b😀Ａ"]);
+});
+
+test("only a change that can take access away advances restrictedAt", () => {
+  const { auth } = withUsers();
+  assert.equal(auth.restrictedAt, 1);
+  const restrictions: readonly AuthChange[] = [
+    { type: "role-grant", role: "app", permission: { ...APP, type: "write" } },
+    { type: "role-revoke", role: "app", permission: APP },
+    { type: "user-revoke", user: "certificate", role: "app" },
+    { type: "user-password", user: "root", passwordHash: "" },
+    { type: "user-delete", user: "certificate" },
+    { type: "role-delete", role: "app" },
+    { type: "rotate-token-key", tokenKey: bytes("another key") },
+    { type: "disable" },
+  ];
+  for (const restriction of restrictions) {
+    change(auth, restriction);
+    assert.equal(auth.restrictedAt, auth.revision, restriction.type);
+  }
 });

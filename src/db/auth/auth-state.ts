@@ -137,7 +137,9 @@ export class AuthState {
     if (this.settings !== before) {
       this.grants.clear();
       // The record holds all users and roles, so encoding it for each change would take quadratic time.
-      this.store.deferMeta(AUTH_META_KEY, () => writeRecord({ ...this.settings, users: this.users, roles: this.roles }));
+      this.store.deferMeta(AUTH_META_KEY, () =>
+        writeRecord({ ...this.settings, users: this.users, roles: this.roles }),
+      );
     }
     return { type: "auth" };
   }
@@ -184,7 +186,8 @@ export class AuthState {
         if (this.isEnabled) this.advance("restricts", { isEnabled: false, tokenKey: new Uint8Array(0) });
         return undefined;
       case "token-key":
-        if (this.isEnabled && this.tokenKey.length === 0) this.settings = { ...this.settings, tokenKey: change.tokenKey };
+        if (this.isEnabled && this.tokenKey.length === 0)
+          this.settings = { ...this.settings, tokenKey: change.tokenKey };
         return undefined;
       case "rotate-token-key":
         return this.rotateTokenKey(change.tokenKey);
