@@ -18,7 +18,16 @@ export { type ApiHost, createApiHost } from "./host.ts";
 export type { HttpRequest, HttpResponse } from "./http/http-exchange.ts";
 export { createHttpServer } from "./http/http-server.ts";
 export { LateError } from "./late-error.ts";
-export type { CompactionUrgency, Member, MemberAvailability, MemberDisk, MemberStatus, Outage } from "./member.ts";
+export type {
+  CompactionUrgency,
+  ExecuteOptions,
+  LateListener,
+  Member,
+  MemberAvailability,
+  MemberDisk,
+  MemberStatus,
+  Outage,
+} from "./member.ts";
 export type { MemoryLimits } from "./memory/index.ts";
 export { METHODS, type Method } from "./methods.ts";
 export { type ApiOptions, apiOptions } from "./options.ts";

@@ -5,7 +5,7 @@ import type { Command, CommandResult, Refused } from "../../mvcc/index.ts";
 import { type Caller, currentPrincipal } from "../access/caller.ts";
 import { clientProfileOf } from "../client-profile.ts";
 import { LateError } from "../late-error.ts";
-import type { Member } from "../member.ts";
+import type { LateListener, Member } from "../member.ts";
 import { MemberRemovedError, NO_CONNECTION } from "../rejection.ts";
 import { unwrapResult } from "./refusals.ts";
 
@@ -18,14 +18,18 @@ export type ResultOf<Type extends CommandResult["type"], Result = CommandResult>
     : never
   : never;
 
-/** Resolves with the command's result. Rejects with RpcError if the command is rejected or its outcome is unknown. */
+/**
+ * Resolves with the command's result. Rejects with RpcError if the command is rejected or its outcome is unknown. For
+ * `onLate`, see Member.execute.
+ */
 export function execute<Type extends CommandResult["type"]>(
   member: Member,
   command: Extract<Command, { readonly type: Type }>,
   caller: Caller,
+  onLate?: LateListener,
 ): Promise<ResultOf<Type>> {
   const { type } = command;
-  return submit(member, command, caller).then(
+  return submit(member, command, caller, onLate).then(
     (result) => unwrapResult(checkResult<Type>(result, type)),
     (error) => rethrowFor(caller, error),
   );
@@ -56,14 +60,20 @@ function rethrowFor(caller: Caller, error: unknown): never {
  * changed while it was in flight. Neither change invalidates a certificate, so the command of a caller with a
  * certificate is retried with the new principal.
  */
-function submit(member: Member, command: Command, caller: Caller): Promise<CommandResult | Refused> {
+function submit(
+  member: Member,
+  command: Command,
+  caller: Caller,
+  onLate?: LateListener,
+): Promise<CommandResult | Refused> {
   const by = currentPrincipal(caller, member.auth);
-  if (typeof by !== "object") return member.execute(command, caller.memory);
-  return member.execute({ ...command, by }, caller.memory).catch((error: unknown) => {
+  const options = { memory: caller.memory, onLate };
+  if (typeof by !== "object") return member.execute(command, options);
+  return member.execute({ ...command, by }, options).catch((error: unknown) => {
     const isStalePrincipal = error instanceof RpcError && error.code === "unauthenticated";
     const renewed = currentPrincipal(caller, member.auth);
     if (isStalePrincipal && typeof renewed === "object" && renewed.since !== by.since)
-      return submit(member, command, caller);
+      return submit(member, command, caller, onLate);
     throw error;
   });
 }
