@@ -15,12 +15,13 @@ import { kvService } from "./services/kv/kv-service.ts";
 import { leaseService } from "./services/lease-service.ts";
 import { lockService } from "./services/lock-service.ts";
 import { maintenanceService } from "./services/maintenance-service.ts";
+import { WaitQueues } from "./services/wait-queue.ts";
 import { watchService } from "./services/watch/watch-service.ts";
 
 export interface Api {
   /** The methods of all services, by their paths: "/package.Service/Method". */
   readonly methods: ReadonlyMap<string, BoundMethod>;
-  /** Stops admission control's timer and subscriptions. */
+  /** Stops the API's timers and subscriptions. */
   close(): void;
 }
 
@@ -34,6 +35,7 @@ export interface CallLogs {
 
 /** Creates the API of a member. */
 export function createApi(member: Member, context: ApiContext, logs: CallLogs = {}): Api {
+  const queues = new WaitQueues(member, context.host);
   const methods = [
     ...kvService(member, context),
     ...watchService(member, context),
@@ -41,11 +43,16 @@ export function createApi(member: Member, context: ApiContext, logs: CallLogs = 
     ...clusterService(member),
     ...maintenanceService(member, context.host),
     ...authService(member, context),
-    ...lockService(member, context.host),
-    ...electionService(member, context.host),
+    ...lockService(member, context.host, queues),
+    ...electionService(member, context.host, queues),
     ...healthService(),
   ];
-  return guardMethods(methods, member, context, logs);
+  const api = guardMethods(methods, member, context, logs);
+  const close = (): void => {
+    queues.close();
+    api.close();
+  };
+  return { ...api, close };
 }
 
 /** Puts the logs, admission control, authorization and the expiry check in front of the handlers. */

@@ -2,34 +2,26 @@
 
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import { Election, type LeaderKey } from "../../../protocol/etcd/proto/index.ts";
-import { checkPut } from "../../mvcc/index.ts";
+import { checkPut, type RequestOp } from "../../mvcc/index.ts";
 import type { Caller } from "../access/caller.ts";
 import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
-import { type BoundMethod, bind, type Call } from "../service.ts";
-import type { ResultOf } from "./execute.ts";
+import { type BoundMethod, bind } from "../service.ts";
+import { execute, type ResultOf } from "./execute.ts";
 import { headerOf } from "./headers.ts";
 import { keyValueMessage } from "./kv/kv-messages.ts";
 import { observeElection } from "./observe-election.ts";
+import { createdAt } from "./queue-keys.ts";
+import { linearizeStore } from "./read-store.ts";
 import { throwIfRefused } from "./refusals.ts";
-import {
-  dequeue,
-  enqueue,
-  ensureLease,
-  findOldest,
-  prefixOfName,
-  type QueuedKey,
-  txnIfCreatedAt,
-  waitForPredecessors,
-  withUnknownCode,
-} from "./wait-queue.ts";
+import { ensureLease, prefixOfName, type WaitQueues, withUnknownCode } from "./wait-queue.ts";
 
-export function electionService(member: Member, host: ApiHost): readonly BoundMethod[] {
+export function electionService(member: Member, host: ApiHost, queues: WaitQueues): readonly BoundMethod[] {
   return bind(Election, {
     async campaign({ name, lease: requestedLease, value }, call) {
       const lease = await withUnknownCode(ensureLease(member, host, requestedLease, call));
       const entry = await withUnknownCode(
-        campaignUntilElected(member, { prefix: prefixOfName(name), lease, value }, call),
+        queues.acquire({ prefix: prefixOfName(name), lease, value, what: "election" }, call),
       );
       const leader = { name, key: entry.key, rev: BigInt(entry.createRevision), lease };
       return { header: headerOf(member, entry.revision), leader };
@@ -41,14 +33,21 @@ export function electionService(member: Member, host: ApiHost): readonly BoundMe
       return { header: headerOf(member, revision) };
     },
     async leader({ name }, call) {
-      const kv = await findOldest(member, prefixOfName(name), call);
+      await linearizeStore(member);
+      const { kv, revision } = await queues.findOldest(prefixOfName(name), call);
       if (kv === undefined) throw new RpcError("unknown", "election: no leader");
-      return { header: headerOf(member), kv: keyValueMessage(kv) };
+      return { header: headerOf(member, revision), kv: keyValueMessage(kv) };
     },
-    observe: ({ name }, responses, call) => observeElection(member, { prefix: prefixOfName(name), responses, call }),
+    observe: ({ name }, responses, call) =>
+      observeElection(member, { queues, prefix: prefixOfName(name), responses, call }),
     async resign({ leader }, call) {
       const { key, rev } = requireLeaderKey(leader);
-      const { revision } = await dequeue(member, { key, createRevision: Number(rev) }, call);
+      const { revision } = await executeIfQueued(
+        member,
+        { key, rev },
+        { type: "delete-range", request: { key } },
+        call,
+      );
       return { header: headerOf(member, revision) };
     },
   });
@@ -59,24 +58,15 @@ function requireLeaderKey(leader: LeaderKey | undefined): LeaderKey {
   return leader;
 }
 
-/** Resolves when the candidate's key is the oldest. */
-async function campaignUntilElected(
+/** Executes `operation` if the key was created at revision `rev`. */
+function executeIfQueued(
   member: Member,
-  { prefix, lease, value }: { readonly prefix: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },
-  call: Call,
-): Promise<QueuedKey> {
-  const entry = await enqueue(member, { prefix, lease, value }, call);
-  const { key, createRevision, valueBefore } = entry;
-  if (valueBefore !== undefined && Buffer.compare(valueBefore, value) !== 0) {
-    try {
-      await proclaim(member, { leader: { key, rev: BigInt(createRevision), lease }, value }, call);
-    } catch (error) {
-      await dequeue(member, entry, call);
-      throw error;
-    }
-  }
-  await waitForPredecessors(member, { prefix, entry, what: "election" }, call);
-  return entry;
+  { key, rev }: Pick<LeaderKey, "key" | "rev">,
+  operation: RequestOp,
+  caller: Caller,
+): Promise<ResultOf<"txn">> {
+  const request = { compare: [createdAt({ key, createRevision: Number(rev) })], success: [operation], failure: [] };
+  return execute(member, { type: "txn", request }, caller);
 }
 
 async function proclaim(
@@ -89,7 +79,7 @@ async function proclaim(
 ): Promise<ResultOf<"txn">> {
   const put = { type: "put" as const, request: { key, value, lease } };
   throwIfRefused(checkPut(put.request));
-  const result = await txnIfCreatedAt(member, { key, revision: Number(rev) }, { success: [put] }, caller);
+  const result = await executeIfQueued(member, { key, rev }, put, caller);
   if (!result.succeeded) throw new RpcError("unknown", "election: not leader");
   return result;
 }

@@ -9,17 +9,20 @@ import type { Member } from "../member.ts";
 import type { Call, Responses } from "../service.ts";
 import { headerOf } from "./headers.ts";
 import { keyValueMessage } from "./kv/kv-messages.ts";
+import { prefixRangeEnd } from "./queue-front.ts";
 import { linearizeStore } from "./read-store.ts";
-import { findKey, prefixRangeEnd } from "./wait-queue.ts";
+import type { WaitQueues } from "./wait-queue.ts";
 
 /** Sends the current leader's value, then every later one, until the call is cancelled. */
 export async function observeElection(
   member: Member,
   {
+    queues,
     prefix,
     responses,
     call,
   }: {
+    readonly queues: WaitQueues;
     readonly prefix: Uint8Array;
     readonly responses: Responses<MessageInitShape<typeof LeaderResponseSchema>>;
     readonly call: Call;
@@ -33,8 +36,8 @@ export async function observeElection(
   };
   await linearizeStore(member);
   while (!events.isCancelled) {
-    const { revision } = member.watchable.store;
-    let leader = findKey(member, { prefix, order: "oldest" }, call);
+    const { kv: oldest, revision } = await queues.findOldest(prefix, call);
+    let leader = oldest;
     if (leader !== undefined) {
       await send(leader, revision);
     } else {

@@ -1,22 +1,21 @@
 // A FIFO wait queue under a key prefix, shared by locks and elections.
 //
-// Each client puts the key `name/<lease>`, and waits until all keys with a lower create revision are deleted. With keys
-// created at revisions 5, 8 and 9, the first holds the lock, the second watches the first, and the third watches the
-// second. So a release wakes one waiter. etcd's clientv3/concurrency uses the same keys, so its users share locks with
-// these services.
+// Each client puts the key `name/<lease>`, and waits until all keys with a lower create revision are deleted. etcd's
+// clientv3/concurrency and Keelson's client use the same keys, so their users share locks with these services.
 
+import type { Steps } from "../../../base/index.ts";
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import { readAccessOf } from "../../auth/index.ts";
-import type { Compare, RequestOp, StoredKeyValue, TxnRequest } from "../../mvcc/index.ts";
+import type { StoredKeyValue } from "../../mvcc/index.ts";
 import { requirePermission } from "../access/authorization.ts";
 import type { Caller } from "../access/caller.ts";
 import type { ApiHost } from "../host.ts";
 import type { Member } from "../member.ts";
 import { type Call, cancelledError } from "../service.ts";
-import { execute, type ResultOf } from "./execute.ts";
 import { grantLease } from "./lease-service.ts";
+import { checkingPlace, keyText, prefixRangeEnd, QueueFront, readingOldest, type Waiter } from "./queue-front.ts";
+import { type KeyUse, type QueuedKey, QueueKeys } from "./queue-keys.ts";
 import { linearizeStore } from "./read-store.ts";
-import { unwrapResult } from "./refusals.ts";
 
 const SLASH = 0x2f;
 /** The TTL of a lease that a service grants because the client has none. It isn't renewed. */
@@ -64,152 +63,101 @@ function queueKeyFor(prefix: Uint8Array, lease: bigint): Uint8Array {
   return Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
 }
 
-/** The end of the range of all keys that begin with `prefix`, which ends in "/". */
-export function prefixRangeEnd(prefix: Uint8Array): Uint8Array {
-  const end = Uint8Array.from(prefix);
-  end[end.length - 1] = SLASH + 1;
-  return end;
+interface Contender {
+  readonly prefix: Uint8Array;
+  readonly lease: bigint;
+  /** A candidate's value. Undefined for a lock. */
+  readonly value?: Uint8Array;
+  /** The subject of error messages. */
+  readonly what: "election" | "mutex";
 }
 
-/** Returns the oldest or newest key under `prefix` that was created at `maxCreateRevision` or before. */
-export function findKey(
-  member: Member,
-  {
-    prefix,
-    order,
-    maxCreateRevision = 0,
-  }: { readonly prefix: Uint8Array; readonly order: "oldest" | "youngest"; readonly maxCreateRevision?: number },
-  caller: Caller,
-): StoredKeyValue | undefined {
-  const request = {
-    key: prefix,
-    rangeEnd: prefixRangeEnd(prefix),
-    sortTarget: "create" as const,
-    sortOrder: order === "oldest" ? ("ascend" as const) : ("descend" as const),
-    limit: 1,
-    maxCreateRevision,
-  };
-  requirePermission(member, caller, readAccessOf(request));
-  return unwrapResult(member.watchable.store.range(request)).kvs[0];
-}
+/** The queues that calls on one member wait in. */
+export class WaitQueues {
+  private readonly member: Member;
+  private readonly host: ApiHost;
+  private readonly keys: QueueKeys;
+  /** By `keyText` of the prefix. Only queues with waiters have an entry. */
+  private readonly fronts = new Map<string, QueueFront>();
 
-/** The oldest key under `prefix`, by a linearizable read. */
-export async function findOldest(
-  member: Member,
-  prefix: Uint8Array,
-  caller: Caller,
-): Promise<StoredKeyValue | undefined> {
-  await linearizeStore(member);
-  return findKey(member, { prefix, order: "oldest" }, caller);
-}
+  constructor(member: Member, host: ApiHost) {
+    this.member = member;
+    this.host = host;
+    this.keys = new QueueKeys(member, host);
+  }
 
-/** Executes `success` if the key was created at `revision` (0 if it must not exist), otherwise `failure`. */
-export function txnIfCreatedAt(
-  member: Member,
-  { key, revision }: { readonly key: Uint8Array; readonly revision: number },
-  { success, failure = [] }: { readonly success: readonly RequestOp[]; readonly failure?: readonly RequestOp[] },
-  caller: Caller,
-): Promise<ResultOf<"txn">> {
-  const compare: readonly Compare[] = [{ key, target: "create", result: "equal", operand: revision }];
-  const request: TxnRequest = { compare, success, failure };
-  return execute(member, { type: "txn", request }, caller);
-}
+  /**
+   * Joins the queue, and resolves when no key is older than the caller's. Rejects when the call is cancelled, and when
+   * the lease has expired: another client may then lead, or hold the lock. For the key of a failed call, see
+   * queue-keys.ts.
+   */
+  async acquire({ prefix, lease, value, what }: Contender, call: Call): Promise<QueuedKey & Pick<Waiter, "hasWaited">> {
+    const { member, keys } = this;
+    const use = keys.enter({ prefix, key: queueKeyFor(prefix, lease) });
+    let isCancelled = false;
+    call.onCancel(() => {
+      isCancelled = true;
+    });
+    try {
+      const entry = await keys.write(use, { lease, value }, call);
+      this.requireReadable(prefix, call);
+      const { hasWaited } = await this.wait(use, entry, call);
+      // This member may not have applied the lease's revocation yet.
+      if (hasWaited && !isCancelled) await linearizeStore(member);
+      const isQueued = await this.host.scheduler.runTimeSliced(checkingPlace(member, entry));
+      if (isCancelled) throw cancelledError();
+      this.requireReadable(prefix, call);
+      if (!isQueued) throw new RpcError("unknown", `${what}: session is expired`);
+      use.grantedRevision = entry.createRevision;
+      return { ...entry, hasWaited };
+    } finally {
+      await keys.leave(use);
+    }
+  }
 
-/** A client's key in the queue. */
-export interface QueuedKey {
-  readonly key: Uint8Array;
-  readonly createRevision: number;
-  /** The revision of the transaction. */
-  readonly revision: number;
-  /** The key's previous value; undefined if the key was just created. */
-  readonly valueBefore: Uint8Array | undefined;
-}
+  /** Returns the oldest key under `prefix` in this member's store, and the revision at which it was read. */
+  async findOldest(prefix: Uint8Array, call: Call): Promise<Oldest> {
+    return await this.host.scheduler.runTimeSliced(this.findingOldest(prefix, call), call);
+  }
 
-/** Creates the lease's key under `prefix`, or finds it. */
-export async function enqueue(
-  member: Member,
-  { prefix, lease, value }: { readonly prefix: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },
-  caller: Caller,
-): Promise<QueuedKey> {
-  const key = queueKeyFor(prefix, lease);
-  const { succeeded, responses, revision } = await txnIfCreatedAt(
-    member,
-    { key, revision: 0 },
-    {
-      success: [{ type: "put", request: { key, value, lease } }],
-      failure: [{ type: "range", request: { key } }],
-    },
-    caller,
-  );
-  const [first] = responses;
-  const existing = first?.type === "range" ? first.response.kvs[0] : undefined;
-  if (succeeded || existing === undefined) return { key, createRevision: revision, revision, valueBefore: undefined };
-  return { key, createRevision: existing.createRevision, revision, valueBefore: existing.value };
-}
+  /** Stops the background work. */
+  close(): void {
+    this.keys.close();
+  }
 
-/**
- * Resolves when no key under `prefix` is older than that of `entry`. Rejects when the call is cancelled, and when the
- * lease has expired: another client may then lead, or hold the lock. In both cases the key is deleted.
- */
-export async function waitForPredecessors(
-  member: Member,
-  {
-    prefix,
-    entry,
-    what,
-  }: { readonly prefix: Uint8Array; readonly entry: QueuedKey; readonly what: "election" | "mutex" },
-  call: Call,
-): Promise<void> {
-  const findPredecessor = (): StoredKeyValue | undefined =>
-    findKey(member, { prefix, order: "youngest", maxCreateRevision: entry.createRevision - 1 }, call);
-  try {
-    for (
-      let key = findPredecessor()?.key;
-      key !== undefined && isStillQueued(member, entry);
-      key = findPredecessor()?.key
-    )
-      await waitForDeletion(member, [key, entry.key], call);
-    await linearizeStore(member); // this member may not have applied the lease's revocation yet
-    requirePermission(member, call, readAccessOf({ key: prefix, rangeEnd: prefixRangeEnd(prefix) }));
-    if (!isStillQueued(member, entry)) throw new RpcError("unknown", `${what}: session is expired`);
-  } catch (error) {
-    await dequeue(member, entry, call);
-    throw error;
+  private *findingOldest(prefix: Uint8Array, caller: Caller): Steps<Oldest> {
+    this.requireReadable(prefix, caller);
+    const { kvs, revision } = yield* readingOldest(this.member, { prefix, limit: 1, keysOnly: false });
+    this.requireReadable(prefix, caller); // the search may have started again in a newer store
+    return { kv: kvs[0], revision };
+  }
+
+  /** Resolves when `place` is the oldest or is gone, or when the call is cancelled. */
+  private wait(use: KeyUse, place: QueuedKey, call: Call): Promise<Waiter> {
+    const { prefix } = use;
+    const { scheduler } = this.host;
+    const front = this.fronts.getOrInsertComputed(
+      keyText(prefix),
+      (name) => new QueueFront(this.member, { scheduler, prefix, onEmpty: () => this.fronts.delete(name) }),
+    );
+    return new Promise((resolve, reject) => {
+      const wake = (error?: unknown): void => {
+        use.oldest = front.oldest;
+        if (error === undefined) resolve(waiter);
+        else reject(error);
+      };
+      const waiter = { place, wake, hasWaited: false };
+      front.add(waiter);
+      call.onCancel(() => front.wake(waiter));
+    });
+  }
+
+  private requireReadable(prefix: Uint8Array, caller: Caller): void {
+    requirePermission(this.member, caller, readAccessOf({ key: prefix, rangeEnd: prefixRangeEnd(prefix) }));
   }
 }
 
-/** Deletes the key of `entry`, unless it now belongs to another client. */
-export function dequeue(
-  member: Member,
-  { key, createRevision }: Pick<QueuedKey, "key" | "createRevision">,
-  caller: Caller,
-): Promise<ResultOf<"txn">> {
-  const remove = { type: "delete-range" as const, request: { key } };
-  return txnIfCreatedAt(member, { key, revision: createRevision }, { success: [remove] }, caller);
-}
-
-function isStillQueued(member: Member, { key, createRevision }: QueuedKey): boolean {
-  return unwrapResult(member.watchable.store.range({ key })).kvs[0]?.createRevision === createRevision;
-}
-
-/**
- * Resolves when one of the keys, which exist, is deleted. Rejects when the call is cancelled, or when this member stops
- * receiving entries: it would never see the deletion, and its waiter would block the queue.
- */
-function waitForDeletion(member: Member, keys: readonly Uint8Array[], call: Call): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const finish = (error?: RpcError): void => {
-      stream.close();
-      stopListening();
-      if (error === undefined) resolve();
-      else reject(error);
-    };
-    const stream = member.watchable.openStream({ onResponses: () => finish() });
-    const stopListening = member.availability.onChange(() => {
-      const reason = member.availability.outage?.reason;
-      if (reason !== undefined) finish(new RpcError("unavailable", `etcdserver: ${reason}`));
-    });
-    for (const key of keys) stream.watch({ key, noPut: true });
-    call.onCancel(() => finish(cancelledError()));
-  });
+interface Oldest {
+  readonly kv: StoredKeyValue | undefined;
+  readonly revision: number;
 }
