@@ -1,5 +1,5 @@
 // The binary encoding of users and roles in the store, and of their changes in the log.
-import { assert, ByteReader, ByteWriter, unreachable } from "../../base/index.ts";
+import { assert, ByteReader, ByteWriter, concatBytes, unreachable } from "../../base/index.ts";
 import {
   type AuthChange,
   type AuthRole,
@@ -25,27 +25,53 @@ const NO_BYTES = new Uint8Array(0);
 
 export const NO_USERS: AuthRecord = { isEnabled: false, revision: 1, tokenKey: NO_BYTES, users: [], roles: [] };
 
+/** The encodings of users and roles, which are immutable. Most are the same in one record as in the next. */
+const encodings = new WeakMap<User | AuthRole, Uint8Array>();
+
 export function writeRecord({ isEnabled, revision, tokenKey, users, roles }: AuthRecord): Uint8Array {
-  const writer = new ByteWriter(256);
-  writer.uint8(FORMAT_VERSION);
-  writer.boolean(isEnabled);
-  writer.varint(revision);
-  writer.bytes(tokenKey);
-  writer.count(users.length);
-  for (const { name, roles: userRoles, passwordHash, since } of users) {
-    writer.text(name);
-    writeOptionalText(writer, passwordHash);
-    writer.varint(since);
-    writer.count(userRoles.length);
-    for (const role of userRoles) writer.text(role);
+  const settings = encode((writer) => {
+    writer.uint8(FORMAT_VERSION);
+    writer.boolean(isEnabled);
+    writer.varint(revision);
+    writer.bytes(tokenKey);
+  });
+  return concatBytes([settings, encodeList(users, writeUser), encodeList(roles, writeRole)]);
+}
+
+function encodeList<Item extends User | AuthRole>(
+  items: readonly Item[],
+  write: (writer: ByteWriter, item: Item) => void,
+): Uint8Array {
+  const parts = [encode((writer) => writer.count(items.length))];
+  for (const item of items) {
+    let bytes = encodings.get(item);
+    if (bytes === undefined) {
+      bytes = encode((writer) => write(writer, item));
+      encodings.set(item, bytes);
+    }
+    parts.push(bytes);
   }
-  writer.count(roles.length);
-  for (const { name, permissions } of roles) {
-    writer.text(name);
-    writer.count(permissions.length);
-    for (const permission of permissions) writePermission(writer, permission);
-  }
+  return concatBytes(parts);
+}
+
+function encode(write: (writer: ByteWriter) => void): Uint8Array {
+  const writer = new ByteWriter(64);
+  write(writer);
   return writer.finish();
+}
+
+function writeUser(writer: ByteWriter, { name, roles, passwordHash, since }: User): void {
+  writer.text(name);
+  writeOptionalText(writer, passwordHash);
+  writer.varint(since);
+  writer.count(roles.length);
+  for (const role of roles) writer.text(role);
+}
+
+function writeRole(writer: ByteWriter, { name, permissions }: AuthRole): void {
+  writer.text(name);
+  writer.count(permissions.length);
+  for (const permission of permissions) writePermission(writer, permission);
 }
 
 /** Decodes an auth record. Returns undefined if the bytes are malformed or have an unknown format version. */
