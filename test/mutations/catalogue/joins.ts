@@ -47,9 +47,8 @@ const bugs: readonly Omit<PlantedBug, "system">[] = [
     patches: [
       {
         file: "src/db/member/replicated-member.ts",
-        find: 'if ("id" in answer) return this.waitIn(this.proposals',
-        replace:
-          'if (command.type === "put") return Promise.resolve({});\n    if ("id" in answer) return this.waitIn(this.proposals',
+        find: 'if ("id" in answer) {\n      if (onLate',
+        replace: 'if (command.type === "put") return Promise.resolve({});\n    if ("id" in answer) {\n      if (onLate',
       },
     ],
     kind: "D",
