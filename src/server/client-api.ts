@@ -29,7 +29,7 @@ import { type ClientPorts, openPorts } from "./ports/ports.ts";
 import { clientMemoryLimits } from "./process/memory-limit.ts";
 import { processHost } from "./process-host.ts";
 import { certificateUser, requireCertificates, Security } from "./tls/index.ts";
-import { serveUi } from "./ui/serve-ui.ts";
+import { serveUi, uiResponseBytes } from "./ui/serve-ui.ts";
 
 const STARTING = "the member is starting";
 
@@ -111,6 +111,7 @@ class ClientApi {
       logAdminCall: (fields, message) => log.info(fields, message),
       certificateUser: (socket) => clientIdentity && certificateUser(socket, clientIdentity),
       serveHttp: (request, response) => serveEndpoint(this.#endpoints(uiHandler), request, response),
+      httpResponseBytes: ({ url = "" }) => uiResponseBytes(url),
       admitHttp,
       observer: {
         ...rpcs,

@@ -1,6 +1,7 @@
 // The client port of a member: gRPC, JSON and the HTTP endpoints on one address, over HTTP/2 and HTTP/1.1. The first
 // bytes of a connection select the protocol.
 import type http from "node:http";
+import { ServerResponse } from "node:http";
 import net from "node:net";
 import { TLSSocket } from "node:tls";
 import { PREFACE } from "../../protocol/http2/index.ts";
@@ -11,10 +12,13 @@ import { isForWebSocket, WebSocketGateway } from "./gateway/web-socket.ts";
 import { GrpcServer, type GrpcServerOptions, notFound, type ServedConnection } from "./grpc-server.ts";
 import type { HttpRequest, HttpResponse } from "./http/http-exchange.ts";
 import { createHttpServer } from "./http/http-server.ts";
+import { CallMemory } from "./memory/index.ts";
 
 export interface ApiServerOptions extends GrpcServerOptions {
   /** Handles paths outside the gateway: /health, /version, /metrics, … Default: 404. */
   readonly serveHttp?: (request: HttpRequest, response: HttpResponse) => unknown;
+  /** The memory that a request for `serveHttp` waits for. Default: none, as health checks need. */
+  readonly httpResponseBytes?: (request: HttpRequest) => number;
   /**
    * Checks a non-gRPC request, for example its Host and Origin headers. To reject the request, this function sends the
    * response itself and returns false.
@@ -95,7 +99,33 @@ export class ApiServer extends GrpcServer {
     const { serveHttp = notFound } = this.options;
     const gatewayCall = this.gateway.serve(request, response);
     if (gatewayCall !== undefined) return gatewayCall;
-    return serveHttp(request, response);
+    return this.withMemory(request, response, () => serveHttp(request, response));
+  }
+
+  /** Runs the handler of an endpoint when there is memory for its response, and counts what the client has not read. */
+  private async withMemory(request: HttpRequest, response: HttpResponse, serve: () => unknown): Promise<void> {
+    if (request.socket === undefined) return void (await serve());
+    const memory = new CallMemory(this.http2.memory, request.socket);
+    const bytes = this.options.httpResponseBytes?.(request) ?? 0;
+    response.on("close", () => memory.close());
+    try {
+      if (
+        bytes > 0 &&
+        !(await memory.waitFor(bytes).then(
+          () => true,
+          () => false,
+        ))
+      )
+        return;
+      await serve();
+    } finally {
+      memory.close();
+    }
+    // HTTP/2 counts its streams itself.
+    if (!(response instanceof ServerResponse) || response.destroyed) return;
+    const unreadBytes = response.writableLength;
+    memory.account.add("unread", unreadBytes);
+    response.on("close", () => memory.account.add("unread", -unreadBytes));
   }
 
   private isAdmitted(request: HttpRequest, response: HttpResponse): boolean {

@@ -21,8 +21,9 @@ import type { ApiContext } from "./options.ts";
 import type { BoundMethod, Call } from "./service.ts";
 import { firstRefusal, rangeRequest, txnRequest } from "./services/kv/kv-messages.ts";
 import { isSerializableRead } from "./services/kv/kv-service.ts";
+import { prefixRangeEnd } from "./services/queue-front.ts";
 import { unwrapResult } from "./services/refusals.ts";
-import { prefixOfName, prefixRangeEnd } from "./services/wait-queue.ts";
+import { prefixOfName } from "./services/wait-queue.ts";
 
 interface Reading {
   readonly member: Member;

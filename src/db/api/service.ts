@@ -30,7 +30,7 @@ export interface Call {
   /** The user named by the client's certificate, if it presented a valid one. Absent over JSON, as in etcd. */
   readonly certificateUser?: () => string | undefined;
   /** Absent if the caller is not a client of the member, and so has no share of its memory. */
-  readonly memory?: ResponseMemory | undefined;
+  readonly memory?: ReservedMemory | undefined;
   /** The first value of a header, by its lower-case name. */
   metadata(name: string): string | undefined;
   /**
@@ -41,7 +41,11 @@ export interface Call {
 }
 
 /** A call's reservation in the budget for clients (memory/client-memory.ts). It ends with the call. */
-export interface ResponseMemory extends RecordMemory, StreamMemory {
+export interface ReservedMemory extends RecordMemory, StreamMemory {
+  /** Counts `bytes` more of the call's requests, and returns true, if there is room for them. */
+  admitRequest(bytes: number): boolean;
+  /** Counts `bytes` more of the call's requests, or fewer if negative, whether or not there is room. */
+  countRequest(bytes: number): void;
   /** Like `reserve`, for a response that is complete. A small one waits only for its own client. */
   admitResponse(bytes: number): boolean;
   /** Frees the reservation, and resolves with one of `bytes`. Rejects with RpcError if the call ends first. */

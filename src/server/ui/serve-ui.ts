@@ -11,6 +11,8 @@ import { servePage } from "./pages.ts";
 const SECONDS_MAX = 600;
 /** The maximum number of lease TTLs that one request may ask for. */
 const REQUESTED_TTLS_MAX = 300;
+/** The approximate size of the largest file, and of a trace. */
+const LARGE_RESPONSE_BYTES = 1_048_576;
 
 const LEASES_PATH = "/ui/leases";
 const RIGHTS_PATH = "/ui/rights";
@@ -27,6 +29,13 @@ export interface UiOptions {
   readonly requireUser: (request: HttpRequest) => Promise<Principal | undefined>;
   /** Writes to the access log. Called only for requests that read keys. */
   readonly accessed: ((event: AccessEvent) => void) | undefined;
+}
+
+/** The memory to reserve for a request. Files and traces are large; the status must stay available without memory. */
+export function uiResponseBytes(url: string): number {
+  const pathname = URL.parse(url, "http://member")?.pathname ?? "";
+  const isLarge = pathname === TRACE_PATH || (pathname.startsWith("/ui/") && !UI_DATA_PATHS.includes(pathname));
+  return isLarge ? LARGE_RESPONSE_BYTES : 0;
 }
 
 /** Serves a GET or HEAD request that has passed the browser checks. */

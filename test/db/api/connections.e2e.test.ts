@@ -71,7 +71,9 @@ for (const [what, head] of [
     const sockets = Array.from({ length: 100 }, () => net.connect(Number(port), host).on("error", () => undefined));
     for (const socket of sockets) socket.write(head + BODY, "latin1");
     const refusal = (socket: net.Socket) =>
-      new Promise((resolve) => socket.on("close", resolve).on("data", (text) => text.includes(" 429 ") && resolve(text)));
+      new Promise((resolve) =>
+        socket.on("close", resolve).on("data", (text) => text.includes(" 429 ") && resolve(text)),
+      );
     await Promise.race(sockets.map(refusal));
     for (const socket of sockets) socket.destroy();
   });

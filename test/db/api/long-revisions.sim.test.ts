@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { runAllSteps } from "../../../src/base/index.ts";
 import { WatchEncoder } from "../../../src/db/api/services/watch/watch-encoding.ts";
 import { MemoryEngine, Store, WatchableStore, type WatcherEvent } from "../../../src/db/mvcc/index.ts";
 import { Lease, Watch, type WatchResponse } from "../../../src/protocol/etcd/proto/index.ts";

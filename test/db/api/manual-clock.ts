@@ -1,5 +1,4 @@
 // A fake clock that advances only when `pass` is called, and whose `nextTurn` callbacks can be paused.
-import assert from "node:assert/strict";
 import type { Clock, Timer } from "../../../src/base/index.ts";
 
 export class ManualClock implements Clock {
@@ -9,12 +8,22 @@ export class ManualClock implements Clock {
 
   now = (): number => this.nowMs;
   wallMs = (): number => 1_000_000 + this.nowMs;
-  every = (): Timer => assert.fail("only watchers start an interval");
 
   after(ms: number, act: () => void): Timer {
     const timer = { atMs: this.nowMs + ms, act };
     this.timers.add(timer);
     return { cancel: () => void this.timers.delete(timer) };
+  }
+
+  /** Fires at most once in each `pass`. */
+  every(ms: number, act: () => void): Timer {
+    let timer: Timer;
+    const fire = (): void => {
+      timer = this.after(ms, fire);
+      act();
+    };
+    timer = this.after(ms, fire);
+    return { cancel: () => timer.cancel() };
   }
 
   nextTurn(act: () => void): void {

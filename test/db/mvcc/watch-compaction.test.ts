@@ -127,7 +127,8 @@ for (const announcedEventsMax of [1, 100]) {
   const way = announcedEventsMax === 1 ? "from the history" : "immediately";
   test(`only a watcher whose previous values are too large is cancelled, if a revision is delivered ${way}`, () => {
     const watchable = new WatchableStore(new Store(new MemoryEngine()), { announcedEventsMax });
-    for (let at = 0; at < 11; at++) watchable.apply({ type: "put", request: { key: Buffer.from(`logs/${at}`), value: Buffer.alloc(1000) } });
+    for (let at = 0; at < 11; at++)
+      watchable.apply({ type: "put", request: { key: Buffer.from(`logs/${at}`), value: Buffer.alloc(1000) } });
     const memory = { revisionBytesMax: 11_000, reserve: () => true, shrinkTo: () => undefined };
     const requests = [{ ...LOGS, prevKv: true }, { ...LOGS, key: Buffer.from("logs/1"), prevKv: true }, LOGS];
     const streams = requests.map((request) => {

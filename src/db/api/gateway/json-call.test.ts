@@ -6,8 +6,8 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { RangeRequestSchema, RangeResponseSchema } from "../../../protocol/etcd/proto/index.ts";
 import { systemClock } from "../../adapters/index.ts";
 import { createApiHost } from "../host.ts";
-import { Encoded } from "../service.ts";
 import { ClientMemory } from "../memory/index.ts";
+import { Encoded } from "../service.ts";
 import { JsonCall } from "./json-call.ts";
 
 /** A socket that completes every write immediately. */
@@ -36,7 +36,13 @@ function eagerCall(): { readonly call: JsonCall; readonly response: http.ServerR
     kind: "unary",
     handle: () => ({}),
   } as const;
-  return { call: new JsonCall(request, response, method, { host: createApiHost(systemClock), memory: new ClientMemory(systemClock) }), response };
+  return {
+    call: new JsonCall(request, response, method, {
+      host: createApiHost(systemClock),
+      memory: new ClientMemory(systemClock),
+    }),
+    response,
+  };
 }
 
 test("the gateway writes one chunk of a large response per event loop iteration, even to a fast client", async () => {

@@ -7,8 +7,8 @@ import { AssertionError } from "../../../base/index.ts";
 import { TxnRequestSchema, TxnResponseSchema } from "../../../protocol/etcd/proto/index.ts";
 import { ServerStream } from "../../../protocol/http2/index.ts";
 import { createApiHost } from "../host.ts";
-import { Encoded, UNCHUNKED_BYTES_MAX } from "../service.ts";
 import { CallMemory, ClientMemory } from "../memory/index.ts";
+import { Encoded, UNCHUNKED_BYTES_MAX } from "../service.ts";
 import { GrpcCall } from "./grpc-call.ts";
 
 const OK = 0;

@@ -16,8 +16,8 @@ import {
   WatchResponseSchema,
 } from "../../../protocol/etcd/proto/index.ts";
 import { systemClock } from "../../adapters/index.ts";
-import { ClientMemory } from "../memory/index.ts";
 import { createApiHost } from "../host.ts";
+import { ClientMemory } from "../memory/index.ts";
 import type { BoundMethod } from "../service.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 import { Http2Connection, type Http2Options } from "./http2-connection.ts";

@@ -1,7 +1,8 @@
-// The memory of one call: its request, and a reservation for its response. client-memory.ts has the rules.
+// The memory of one call: its request, and a reservation for its response. client-memory.ts has the rules, and
+// ReservedMemory describes the methods that handlers use.
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import type { ClientSocket } from "../client-socket.ts";
-import { cancelledError, type ResponseMemory } from "../service.ts";
+import { cancelledError, type ReservedMemory } from "../service.ts";
 import type { ClientMemory, Waiter } from "./client-memory.ts";
 import type { MemoryAccount } from "./memory-account.ts";
 
@@ -16,7 +17,7 @@ export function tooManyRequestsError(): RpcError {
   return new RpcError("resource-exhausted", "etcdserver: too many requests");
 }
 
-export class CallMemory implements ResponseMemory {
+export class CallMemory implements ReservedMemory {
   readonly account: MemoryAccount;
   private readonly memory: ClientMemory;
   private requestBytes = 0;
@@ -42,7 +43,6 @@ export class CallMemory implements ResponseMemory {
 
   // ---- the request
 
-  /** Counts `bytes` more of the request, and returns true, if there is room for them. */
   admitRequest(bytes: number): boolean {
     const { requests } = this.account.usage;
     const isAdmitted =
@@ -68,7 +68,6 @@ export class CallMemory implements ResponseMemory {
     this.objectBytes = 0;
   }
 
-  /** Counts `bytes` more of the request, or fewer if negative, whether or not there is room. */
   countRequest(bytes: number): void {
     if (this.isClosed) return;
     this.requestBytes += bytes;
@@ -83,7 +82,7 @@ export class CallMemory implements ResponseMemory {
     if (!this.isClosed) this.memory.stalled.awaitData(this, cutOff);
   }
 
-  // ---- ResponseMemory
+  // ---- the response
 
   reserve(bytes: number): boolean {
     const { memory, account } = this;

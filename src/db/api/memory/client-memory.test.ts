@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { PassThrough } from "node:stream";
 import test from "node:test";
-import { ManualClock } from "../../../../test/support/manual-clock.ts";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { ManualClock } from "../../../../test/db/api/manual-clock.ts";
 import { CallMemory, ClientMemory } from "./index.ts";
 
 const MB = 1_000_000;
@@ -18,7 +19,10 @@ function budget() {
     account.add("unread", bytes);
     return account;
   };
-  return { clock, memory, closed, call, unread };
+  const pass = (ms: number): void => {
+    for (let left = ms; left > 0; left -= 100) clock.pass(100);
+  };
+  return { pass, memory, closed, call, unread };
 }
 
 /** Starts to wait, and returns a function that tells whether the wait has ended. */
@@ -28,21 +32,21 @@ function waiting(call: CallMemory, bytes: number): () => boolean {
 }
 
 test("a call may take half of the free memory, one call any amount, and the rest wait in turn", async () => {
-  const { clock, memory, call } = budget();
+  const { memory, call } = budget();
   const [half, huge, next, last, small] = [call(), call(), call(), call(), call()];
   assert.ok(half.reserve(50 * MB) && huge.reserve(900 * MB));
   assert.equal(next.reserve(30 * MB), false);
   const [hasNext, hasLast] = [waiting(next, 70 * MB), waiting(last, 70 * MB)];
   assert.ok(small.reserve(20 * MB), "a smaller call passes the waiters");
   huge.close();
-  clock.advance(1);
+  await nextTurn();
   assert.deepEqual([hasNext(), hasLast()], [true, false]);
   for (const one of [half, next, last, small]) one.close();
   assert.deepEqual([memory.bytes, memory.waiters.size, memory.overdraft], [0, 0, undefined]);
 });
 
 test("a waiter holds nothing, and is rejected when its call or connection ends", async () => {
-  const { clock, memory, call } = budget();
+  const { memory, call } = budget();
   call().reserve(900 * MB);
   const socket = new PassThrough();
   const [cancelled, lost] = [call(), call(socket)];
@@ -51,7 +55,7 @@ test("a waiter holds nothing, and is rejected when its call or connection ends",
   assert.equal(memory.bytes, 0);
   cancelled.close();
   await once(socket.destroy(), "close");
-  clock.advance(1);
+  await nextTurn();
   await Promise.all(waits);
 });
 
@@ -71,13 +75,13 @@ test("the response to a write may use what reads may not, and is refused beyond 
   assert.deepEqual([call().reserveUrgently(100 * MB), call().reserveUrgently(100 * MB)], [true, false]);
 });
 
-test("clients that don't read are disconnected only when another one waits for their memory", () => {
-  const { clock, closed, call, unread } = budget();
+test("clients that don't read are disconnected only when another one waits for their memory", async () => {
+  const { pass, closed, call, unread } = budget();
   const [stalled, smaller, slow] = [unread(90 * MB), unread(10 * MB), unread(80 * MB)];
   const read = (ms: number): void => {
     for (let left = ms; left > 0; left -= 500) {
       slow.add("unread", -1000);
-      clock.advance(500);
+      pass(500);
     }
   };
   waiting(call(stalled.socket as PassThrough), MB);
@@ -85,31 +89,32 @@ test("clients that don't read are disconnected only when another one waits for t
   assert.deepEqual(closed, []);
   const isServed = waiting(call(), MB);
   read(1500);
+  await nextTurn();
   assert.deepEqual([closed, smaller.isClosed, slow.isClosed, isServed()], [[90 * MB], false, false, true]);
 });
 
 test("a call that works with the overdraft is not mistaken for a stalled client", () => {
-  const { clock, closed, call, unread } = budget();
+  const { pass, closed, call, unread } = budget();
   const working = call(unread(1000).socket as PassThrough);
   working.reserve(900 * MB);
   waiting(call(), 900 * MB);
   for (let step = 0; step < 10; step++) {
     working.reserve(900 * MB);
-    clock.advance(1000);
+    pass(1000);
   }
   assert.deepEqual(closed, []);
-  clock.advance(3000);
+  pass(3000);
   assert.equal(closed.length, 1);
 });
 
 test("requests that have stopped arriving give way to a new one, and those that continue don't", () => {
-  const { clock, call } = budget();
+  const { pass, call } = budget();
   const cutOff: string[] = [];
   const [silent, sending] = [call(), call()];
   assert.ok(silent.admitRequest(100 * MB) && sending.admitRequest(99 * MB));
   silent.awaitData(() => cutOff.push("silent"));
   assert.equal(call().admitRequest(2 * MB), false);
-  clock.advance(1000);
+  pass(1000);
   sending.awaitData(() => cutOff.push("sending"));
   assert.deepEqual([call().admitRequest(2 * MB), cutOff], [true, ["silent"]]);
 });

@@ -47,65 +47,70 @@ export function authService(member: Member, { host, bcryptCost, jwt }: ApiContex
     rotateKey: (_request, call) =>
       applyChange({ type: "rotate-token-key", tokenKey: host.randomBytes(TOKEN_KEY_BYTES) }, call),
   });
-  const etcdMethods = bind(Auth, {
-    authEnable: (_request, call) => applyChange({ type: "enable", tokenKey: host.randomBytes(TOKEN_KEY_BYTES) }, call),
-    authDisable: (_request, call) => applyChange({ type: "disable" }, call),
-    async authStatus() {
-      await member.linearize();
-      return { ...baseResponse(), enabled: member.auth.isEnabled, authRevision: BigInt(member.auth.revision) };
+  const etcdMethods = bind(
+    Auth,
+    {
+      authEnable: (_request, call) =>
+        applyChange({ type: "enable", tokenKey: host.randomBytes(TOKEN_KEY_BYTES) }, call),
+      authDisable: (_request, call) => applyChange({ type: "disable" }, call),
+      async authStatus() {
+        await member.linearize();
+        return { ...baseResponse(), enabled: member.auth.isEnabled, authRevision: BigInt(member.auth.revision) };
+      },
+      async authenticate({ name, password }, call) {
+        const token = await signIn(member, { name, password, call }, { passwords, jwt, host });
+        return { ...baseResponse(), token };
+      },
+      async userAdd({ name, options, ...newPassword }, call) {
+        if (name === "") throw new RpcError("invalid-argument", "etcdserver: user name is empty");
+        const passwordHash = options?.noPassword === true ? undefined : await hashOf(newPassword);
+        return applyChange({ type: "user-add", user: name, passwordHash }, call);
+      },
+      async userGet({ name }, call) {
+        await member.linearize();
+        requireAuth(member, call, userOf(call)?.name === name ? "user" : "root");
+        return { ...baseResponse(), roles: [...requireFound(member.auth.user(name), "user").roles] };
+      },
+      async userList(_request, call) {
+        await member.linearize();
+        requireAuth(member, call, "root");
+        return { ...baseResponse(), users: member.auth.users.map(({ name }) => name) };
+      },
+      userDelete: ({ name }, call) => applyChange({ type: "user-delete", user: name }, call),
+      async userChangePassword({ name, ...newPassword }, call) {
+        const passwordHash =
+          newPassword.password === "" && newPassword.hashedPassword === "" ? "" : await hashOf(newPassword);
+        // Applying the command would leave such a user without a password, and report success.
+        await member.linearize();
+        requireAuth(member, call, "root");
+        if (requireFound(member.auth.user(name), "user").passwordHash === undefined) throw noPasswordError(name);
+        return applyChange({ type: "user-password", user: name, passwordHash }, call);
+      },
+      userGrantRole: ({ user, role }, call) => applyChange({ type: "user-grant", user, role }, call),
+      userRevokeRole: ({ name, role }, call) => applyChange({ type: "user-revoke", user: name, role }, call),
+      async roleAdd({ name }, call) {
+        if (name === "") throw new RpcError("invalid-argument", "etcdserver: role name is empty");
+        return applyChange({ type: "role-add", role: name }, call);
+      },
+      async roleGet({ role: name }, call) {
+        await member.linearize();
+        requireAuth(member, call, userOf(call)?.roles.includes(name) === true ? "user" : "root");
+        const { permissions } = requireFound(member.auth.role(name), "role");
+        return { ...baseResponse(), perm: (name === ROOT ? [ALL_KEYS] : permissions).map(permissionMessage) };
+      },
+      async roleList(_request, call) {
+        await member.linearize();
+        requireAuth(member, call, "root");
+        return { ...baseResponse(), roles: member.auth.roles.map(({ name }) => name) };
+      },
+      roleDelete: ({ role }, call) => applyChange({ type: "role-delete", role }, call),
+      roleGrantPermission: ({ name, perm }, call) =>
+        applyChange({ type: "role-grant", role: name, permission: parsePermission(perm) }, call),
+      roleRevokePermission: ({ role, key, rangeEnd }, call) =>
+        applyChange({ type: "role-revoke", role, permission: { type: "read", key, rangeEnd } }, call),
     },
-    async authenticate({ name, password }, call) {
-      const token = await signIn(member, { name, password, call }, { passwords, jwt, host });
-      return { ...baseResponse(), token };
-    },
-    async userAdd({ name, options, ...newPassword }, call) {
-      if (name === "") throw new RpcError("invalid-argument", "etcdserver: user name is empty");
-      const passwordHash = options?.noPassword === true ? undefined : await hashOf(newPassword);
-      return applyChange({ type: "user-add", user: name, passwordHash }, call);
-    },
-    async userGet({ name }, call) {
-      await member.linearize();
-      requireAuth(member, call, userOf(call)?.name === name ? "user" : "root");
-      return { ...baseResponse(), roles: [...requireFound(member.auth.user(name), "user").roles] };
-    },
-    async userList(_request, call) {
-      await member.linearize();
-      requireAuth(member, call, "root");
-      return { ...baseResponse(), users: member.auth.users.map(({ name }) => name) };
-    },
-    userDelete: ({ name }, call) => applyChange({ type: "user-delete", user: name }, call),
-    async userChangePassword({ name, ...newPassword }, call) {
-      const passwordHash =
-        newPassword.password === "" && newPassword.hashedPassword === "" ? "" : await hashOf(newPassword);
-      // Applying the command would leave such a user without a password, and report success.
-      await member.linearize();
-      requireAuth(member, call, "root");
-      if (requireFound(member.auth.user(name), "user").passwordHash === undefined) throw noPasswordError(name);
-      return applyChange({ type: "user-password", user: name, passwordHash }, call);
-    },
-    userGrantRole: ({ user, role }, call) => applyChange({ type: "user-grant", user, role }, call),
-    userRevokeRole: ({ name, role }, call) => applyChange({ type: "user-revoke", user: name, role }, call),
-    async roleAdd({ name }, call) {
-      if (name === "") throw new RpcError("invalid-argument", "etcdserver: role name is empty");
-      return applyChange({ type: "role-add", role: name }, call);
-    },
-    async roleGet({ role: name }, call) {
-      await member.linearize();
-      requireAuth(member, call, userOf(call)?.roles.includes(name) === true ? "user" : "root");
-      const { permissions } = requireFound(member.auth.role(name), "role");
-      return { ...baseResponse(), perm: (name === ROOT ? [ALL_KEYS] : permissions).map(permissionMessage) };
-    },
-    async roleList(_request, call) {
-      await member.linearize();
-      requireAuth(member, call, "root");
-      return { ...baseResponse(), roles: member.auth.roles.map(({ name }) => name) };
-    },
-    roleDelete: ({ role }, call) => applyChange({ type: "role-delete", role }, call),
-    roleGrantPermission: ({ name, perm }, call) =>
-      applyChange({ type: "role-grant", role: name, permission: parsePermission(perm) }, call),
-    roleRevokePermission: ({ role, key, rangeEnd }, call) =>
-      applyChange({ type: "role-revoke", role, permission: { type: "read", key, rangeEnd } }, call),
-  });
+    { repeatable: ["userGet", "userList", "roleGet", "roleList"] },
+  );
   return [...etcdMethods, ...extensionMethods];
 }
 

@@ -10,7 +10,7 @@ import type { Call, Responses } from "../service.ts";
 import { headerOf } from "./headers.ts";
 import { keyValueMessage } from "./kv/kv-messages.ts";
 import { prefixRangeEnd } from "./queue-front.ts";
-import { linearizeStore } from "./read-store.ts";
+import { linearizeStore, supplyMemory } from "./read-store.ts";
 import type { WaitQueues } from "./wait-queue.ts";
 
 /** Sends the current leader's value, then every later one, until the call is cancelled. */
@@ -29,28 +29,32 @@ export async function observeElection(
   },
 ): Promise<void> {
   const events = new ElectionWatcher(member, call);
-  const send = async (kv: StoredKeyValue, revision: number): Promise<void> => {
+  const send = (kv: StoredKeyValue, revision: number): void => {
     requirePermission(member, call, readAccessOf(kv)); // the permission may have been revoked meanwhile
     responses.send({ header: headerOf(member, revision), kv: keyValueMessage(kv) });
-    await responses.drain();
+  };
+  /** Sends the current leader, or waits for one. Returns undefined if the search must be repeated. */
+  const sendLeader = async (): Promise<{ readonly key: Uint8Array; readonly from: number } | undefined> => {
+    const { kv: oldest, revision } = await queues.findOldest(prefix, call);
+    const leader = oldest ?? (await events.firstPut({ prefix, from: revision + 1 }));
+    if (leader === undefined) return undefined;
+    const bytes = leader.key.length + leader.value.length;
+    if (oldest !== undefined && call.memory?.admitResponse(bytes) === false)
+      return call.memory.waitFor(bytes).then(() => undefined);
+    const seenAt = Math.max(revision, leader.modRevision);
+    send(leader, seenAt);
+    call.memory?.shrinkTo(0);
+    return { key: new Uint8Array(leader.key), from: seenAt + 1 };
   };
   await linearizeStore(member);
   while (!events.isCancelled) {
-    const { kv: oldest, revision } = await queues.findOldest(prefix, call);
-    let leader = oldest;
-    if (leader !== undefined) {
-      await send(leader, revision);
-    } else {
-      leader = await events.firstPut({ prefix, from: revision + 1 });
-      if (leader === undefined) return;
-      await send(leader, leader.modRevision);
-    }
-    for await (const { type, kv } of events.watch({
-      key: leader.key,
-      from: Math.max(revision, leader.modRevision) + 1,
-    })) {
+    const leader = await sendLeader();
+    if (leader === undefined) continue;
+    await responses.drain();
+    for await (const { type, kv } of events.watch(leader)) {
       if (type === "delete") break;
-      await send(kv, kv.modRevision);
+      send(kv, kv.modRevision);
+      await responses.drain();
     }
   }
 }
@@ -58,12 +62,14 @@ export async function observeElection(
 /** The events of a call that watches one key after another. */
 class ElectionWatcher {
   private readonly member: Member;
+  private readonly call: Call;
   private wake: () => void = () => undefined;
   private stream: WatchStream | undefined;
   isCancelled = false;
 
   constructor(member: Member, call: Call) {
     this.member = member;
+    this.call = call;
     call.onCancel(() => {
       this.isCancelled = true;
       this.stream?.close();
@@ -94,7 +100,7 @@ class ElectionWatcher {
     readonly rangeEnd?: Uint8Array;
     readonly from: number;
   }): AsyncGenerator<WatcherEvent, void, undefined> {
-    const stream = this.member.watchable.openStream({ onResponses: () => this.wake() });
+    const stream = this.member.watchable.openStream({ onResponses: () => this.wake(), memory: this.call.memory });
     this.stream = stream;
     stream.watch({ key, startRevision: from, ...(rangeEnd !== undefined && { rangeEnd }) });
     try {
@@ -104,7 +110,9 @@ class ElectionWatcher {
             throw new RpcError("out-of-range", "etcdserver: mvcc: required revision has been compacted");
           if (response.type === "events") yield* response.events;
         }
-        if (this.isCancelled || stream.hasResponses) continue;
+        stream.sent();
+        if (!stream.hasResponses) await supplyMemory(stream, this.call);
+        if (this.isCancelled || stream.hasResponses || stream.wantedBytes > 0) continue;
         await new Promise<void>((resolve) => {
           this.wake = resolve;
         });

@@ -2,10 +2,10 @@
 // budget for clients.
 import type { Steps } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
-import type { MemoryMeter, Refused, StoreReader } from "../../mvcc/index.ts";
+import type { MemoryMeter, Refused, StoreReader, WatchStream } from "../../mvcc/index.ts";
 import type { Member } from "../member.ts";
 import type { Scheduler } from "../scheduler.ts";
-import { type Call, Encoded, type ResponseMemory } from "../service.ts";
+import { type Call, Encoded, type ReservedMemory } from "../service.ts";
 
 /**
  * Resolves when keys and leases may be read linearizably. Rejects with RpcError if that fails, or if this member has a
@@ -56,7 +56,7 @@ export function readStore<Answer extends object>(
 function* withinMemory<Answer>(
   steps: Steps<Answer>,
   meter: MemoryMeter,
-  memory: ResponseMemory,
+  memory: ReservedMemory,
 ): Steps<Answer | typeof NO_ROOM> {
   let step = steps.next();
   try {
@@ -73,6 +73,13 @@ function* withinMemory<Answer>(
   }
   memory.shrinkTo(meter.bytes);
   return step.value;
+}
+
+/** Reserves the memory that a watch stream waits for, if any. Call it when the stream's responses have been sent. */
+export async function supplyMemory(stream: WatchStream, { memory }: Pick<Call, "memory">): Promise<void> {
+  if (stream.wantedBytes === 0) return;
+  await memory?.waitFor(stream.wantedBytes).catch(() => undefined); // the call has ended, and so has the stream
+  stream.resume();
 }
 
 /**

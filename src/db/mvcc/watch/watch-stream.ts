@@ -236,6 +236,7 @@ export class WatchStream {
     this._watchers.clear();
     this.queue = [];
     this.queuedBytes = 0;
+    this.sent();
   }
 
   /** Queues a response. WatchableStore calls this to deliver events. */

@@ -34,7 +34,7 @@ const IDS = { clusterId: 1n, memberId: 2n };
 /** Mostly short lists, sometimes one that takes several chunks. */
 const records = fc
   .tuple(fc.array(keyValue, { maxLength: 3 }), fc.constantFrom(1, 1, 1, 1, 400))
-  .map(([kvs, times]): readonly StoredKeyValue[] => Array.from({ length: times }, () => kvs).flat());
+  .map(([kvs, times]): StoredKeyValue[] => Array.from({ length: times }, () => kvs).flat());
 
 function assertEncodes<Schema extends DescMessage>(
   schema: Schema,
@@ -99,7 +99,7 @@ test("chunked DeleteRange and Txn responses match the reference encoding in prot
     fc.property(header, number, records, (numbers, deleted, prevKvs) => {
       assertEncodes(
         DeleteRangeResponseSchema,
-        runAllSteps(encodeDeletion({ revision: 1, deleted, prevKvs }, numbers)),
+        runAllSteps(encodeDeletion({ revision: 1, deleted, prevKvs: [...prevKvs] }, numbers)),
         {
           header: headerMessage(numbers),
           deleted: BigInt(deleted),
@@ -110,7 +110,11 @@ test("chunked DeleteRange and Txn responses match the reference encoding in prot
   );
   await fc.assert(
     fc.property(header, txn, (numbers, result) => {
-      assertEncodes(TxnResponseSchema, runAllSteps(encodeTxn(result, numbers)), txnMessage(result, numbers));
+      assertEncodes(
+        TxnResponseSchema,
+        runAllSteps(encodeTxn(structuredClone(result), numbers)),
+        txnMessage(result, numbers),
+      );
     }),
   );
 });

@@ -20,9 +20,11 @@ import { watchRefusalText } from "../../access/authorization.ts";
 import { currentPrincipal } from "../../access/caller.ts";
 import { DELAY_MS_MAX } from "../../host.ts";
 import type { Member } from "../../member.ts";
+import { TINY_REQUEST_BYTES, tooManyRequestsError } from "../../memory/index.ts";
 import { type ApiContext, OVERHEAD_BYTES } from "../../options.ts";
 import { type Call, PreparedSeries, type Responses } from "../../service.ts";
 import { type HeaderAt, headerOf } from "../headers.ts";
+import { supplyMemory } from "../read-store.ts";
 import { batchResponses, groupIntoSeries } from "./watch-batches.ts";
 import { type EventsMessage, eventsMessage, type WatchEncoder, type WatchId, watchIdOf } from "./watch-encoding.ts";
 
@@ -58,7 +60,7 @@ export interface WatchSessionOptions extends Pick<ApiContext, "host" | "requestB
 }
 
 /**
- * Serves the watchers of one stream. Events that the client hasn't read stay in the store, so a slow client needs no
+ * Serves the watchers of one stream. Events that the client hasn't read stay in the store, so a slow client needs little
  * memory here.
  */
 export class WatchSession {
@@ -101,7 +103,11 @@ export class WatchSession {
     if (this.closed) return;
     const refusal = this.checkReadPermission(request); // later permission changes are handled by cancelUnauthorizedWatchers
     if (refusal !== undefined) return this.refuse(watchRefusalText(refusal));
-    const { watchId, startRevision, filters, prevKv, key, rangeEnd } = request;
+    const { watchId, startRevision, filters, prevKv } = request;
+    // Copies, because the originals are views of the whole message.
+    const [key, rangeEnd] = [new Uint8Array(request.key), new Uint8Array(request.rangeEnd)];
+    const keyBytes = retainedBytesOf({ key, rangeEnd });
+    const { memory } = this.options.call;
     const watcher = this.stream.watch({
       key,
       rangeEnd,
@@ -113,6 +119,10 @@ export class WatchSession {
     // As in etcd, an empty range is reported before a duplicate id.
     const created = "refused" in watcher || !this.isTaken(watchId) ? watcher : this.refuseDuplicate(watcher.watchId);
     if ("refused" in created) return this.refuse(CREATE_REFUSALS[created.refused as keyof typeof CREATE_REFUSALS]);
+    if (memory?.admitRequest(keyBytes) === false) {
+      this.stream.cancel(created.watchId);
+      return this.refuse(tooManyRequestsError().message);
+    }
     const id = watchId !== 0n ? watchId : this.allocateWatchId();
     const { fragment, progressNotify } = request;
     this.byStoreId.set(created.watchId, {
@@ -138,7 +148,7 @@ export class WatchSession {
     const storeId = this.storeIds.get(watchId);
     if (storeId === undefined) return;
     this.stream.cancel(storeId);
-    this.byStoreId.delete(storeId);
+    this.forget(storeId);
     this.storeIds.delete(watchId);
     this.options.responses.send({ header: headerOf(this.member), watchId, canceled: true });
   }
@@ -155,10 +165,16 @@ export class WatchSession {
       const refusal = this.checkReadPermission(keyRange);
       if (refusal === undefined) continue;
       this.stream.cancel(storeId);
-      this.byStoreId.delete(storeId);
+      this.forget(storeId);
       const cancelReason = watchRefusalText(refusal);
       responses.send({ header: headerOf(this.member), watchId: id.value, canceled: true, cancelReason });
     }
+  }
+
+  private forget(storeId: number): void {
+    const watcher = this.byStoreId.get(storeId);
+    if (watcher !== undefined) this.options.call.memory?.countRequest(-retainedBytesOf(watcher.keyRange));
+    this.byStoreId.delete(storeId);
   }
 
   private checkReadPermission(keyRange: WatcherState["keyRange"]): AuthRefusal | undefined {
@@ -203,7 +219,7 @@ export class WatchSession {
     while (!this.closed && (this.stream.hasResponses || this.stream.wantedBytes > 0)) {
       if (!responses.writable) await responses.drain();
       if (this.closed) break;
-      if (!this.stream.hasResponses) await this.waitForMemory();
+      if (!this.stream.hasResponses) await supplyMemory(this.stream, this.options.call);
       for (const next of groupIntoSeries(batchResponses(this.stream.take()))) {
         // The responses already taken wait here; the store's limit per stream bounds them.
         if (!responses.writable) await responses.drain();
@@ -219,12 +235,6 @@ export class WatchSession {
     this.flushing = false;
   }
 
-  private async waitForMemory(): Promise<void> {
-    if (this.stream.wantedBytes === 0) return;
-    await this.options.call.memory?.waitFor(this.stream.wantedBytes).catch(() => undefined); // the call has ended
-    this.stream.resume();
-  }
-
   private sendNotice(response: Exclude<WatchResponse, EventsResponse>): void {
     const { responses } = this.options;
     const watcher = this.byStoreId.get(response.watchId);
@@ -237,7 +247,7 @@ export class WatchSession {
     }
     if (watcher === undefined) return; // cancelled while its response waited
     // As in etcd, the id stays in use until the client cancels the watcher.
-    this.byStoreId.delete(response.watchId);
+    this.forget(response.watchId);
     const compactRevision = BigInt(response.compactRevision);
     const cancellation = { canceled: true, compactRevision, cancelReason: response.reason ?? "" };
     responses.send({ header: headerOf(this.member, 0), watchId: watcher.id.value, ...cancellation });
@@ -287,4 +297,10 @@ export class WatchSession {
       }),
     );
   }
+}
+
+/** A watcher keeps its keys as bytes and as text. Short ones are a part of its fixed size, which is not counted. */
+function retainedBytesOf({ key, rangeEnd }: WatcherState["keyRange"]): number {
+  const bytes = key.length + rangeEnd.length;
+  return bytes <= TINY_REQUEST_BYTES ? 0 : 2 * bytes;
 }
