@@ -119,6 +119,7 @@ export class GrpcServer {
       socket.off("data", read);
       served = this.serveConnection(socket, firstBytes);
       if (served === undefined) socket.on("data", read);
+      else firstBytes = new Uint8Array(0); // this scope lives as long as the connection
     };
     socket.on("data", read);
   }

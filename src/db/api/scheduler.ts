@@ -57,13 +57,10 @@ export class Scheduler {
 
   private enqueue<Result>(steps: Steps<Result>, call: Pick<Call, "onCancel"> | undefined): Promise<Result> {
     return new Promise((resolve, reject) => {
-      let isCancelled = false;
-      call?.onCancel(() => {
-        isCancelled = true;
-      });
+      const cancellation = cancellationOf(call);
       const step = (): boolean => {
         try {
-          if (isCancelled) {
+          if (cancellation.isCancelled) {
             steps.return(undefined as Result); // runs its `finally` blocks; the value is unused
             // The only steps of a write are those that encode its response.
             reject(new LateError("cancelled", "the client cancelled the request", { write: "applied" }));
@@ -90,4 +87,13 @@ export class Scheduler {
     }
     if (pending.length > 0) clock.nextTurn(() => this.runSlice());
   }
+}
+
+/** A function of its own, because the call keeps the listener, and must not keep the memory of finished work with it. */
+function cancellationOf(call: Pick<Call, "onCancel"> | undefined): { readonly isCancelled: boolean } {
+  const cancellation = { isCancelled: false };
+  call?.onCancel(() => {
+    cancellation.isCancelled = true;
+  });
+  return cancellation;
 }

@@ -10,9 +10,11 @@ import {
   readUint32,
 } from "./frames.ts";
 
+const NO_BYTES = new Uint8Array(0);
+
 /** The first frame must be the peer's settings; a client's preface comes before it. */
 export class FrameReader {
-  private bytes: Uint8Array = new Uint8Array(0);
+  private bytes: Uint8Array = NO_BYTES;
   private at = 0;
   private expects: "preface" | "settings" | "frames";
 
@@ -39,7 +41,7 @@ export class FrameReader {
     if (this.expects === "preface" && !this.readPreface()) return undefined;
     const bytes = this.bytes;
     const at = this.at;
-    if (bytes.length - at < FRAME_HEAD_BYTES) return undefined;
+    if (bytes.length - at < FRAME_HEAD_BYTES) return this.keepRest();
     const length = ((bytes[at] ?? 0) << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
     const type = bytes[at + 3] ?? 0;
     if (length > DEFAULT_FRAME_BYTES_MAX)
@@ -47,7 +49,7 @@ export class FrameReader {
     if (this.expects === "settings" && type !== FRAME.settings)
       throw new ConnectionError(ERROR.protocol, "the first frame must be SETTINGS");
     const from = at + FRAME_HEAD_BYTES;
-    if (bytes.length - from < length) return undefined;
+    if (bytes.length - from < length) return this.keepRest();
     this.expects = "frames";
     this.at = from + length;
     return {
@@ -56,6 +58,13 @@ export class FrameReader {
       stream: readUint32(bytes, at + 5) & 0x7fff_ffff,
       payload: bytes.subarray(from, from + length),
     };
+  }
+
+  /** Drops the frames that were returned. Otherwise each idle connection would keep its last 64 KiB of input. */
+  private keepRest(): undefined {
+    if (this.at === 0) return;
+    this.bytes = this.at === this.bytes.length ? NO_BYTES : new Uint8Array(this.bytes.subarray(this.at));
+    this.at = 0;
   }
 
   private readPreface(): boolean {

@@ -29,9 +29,9 @@ export class GrpcMessageReader {
     return this.prefixBytes > 0;
   }
 
-  /** The memory allocated for the current message. */
-  get heldBytes(): number {
-    return this.message?.length ?? 0;
+  /** The declared length of the incomplete message, or 0. */
+  get expectedBytes(): number {
+    return this.message === undefined ? 0 : this.length;
   }
 
   /** Calls `received` with a copy of each message that `bytes` completes. Don't call again after it returns a fault. */

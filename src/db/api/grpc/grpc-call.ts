@@ -209,9 +209,9 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
     return this.metadata("user-agent")?.includes("grpc-go/") === true;
   }
 
-  /** Counts the received bytes, or rejects the call if there is no room for them. */
+  /** Counts each message in full from its first byte, so that one without room is rejected before it is copied. */
   private updateHeldBytes(): void {
-    const bytes = this.reader.heldBytes + (this.singleRequest?.length ?? 0) + (this.requests?.heldBytes ?? 0);
+    const bytes = this.reader.expectedBytes + (this.singleRequest?.length ?? 0) + (this.requests?.heldBytes ?? 0);
     const change = bytes - this.heldBytes;
     this.heldBytes = bytes;
     if (this.isTiny) this.memory.countRequest(change);
@@ -223,7 +223,7 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
   }
 
   private get isTiny(): boolean {
-    return Math.max(this.largestMessageBytes, this.reader.heldBytes) <= TINY_REQUEST_BYTES;
+    return Math.max(this.largestMessageBytes, this.reader.expectedBytes) <= TINY_REQUEST_BYTES;
   }
 
   private received(message: Uint8Array): void {

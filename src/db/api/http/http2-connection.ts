@@ -118,9 +118,12 @@ export class Http2Connection {
       this.hasUnhandledFrames = !this.connection.receive(bytes, { hasMore });
     });
     if (this.connection.unfinishedHeaders !== this.unfinishedHeaders) this.resetHeadersDeadline();
-    if (this.hasUnhandledFrames || hasMore) this.options.host.clock.nextTurn(() => this.handle());
+    if (this.hasUnhandledFrames || hasMore) this.options.host.clock.nextTurn(this.handleRest);
     this.applyBackpressure();
   }
+
+  /** A closure within `handle` would keep its bytes until the next turn, which may be after a thousand more reads. */
+  private readonly handleRest = (): void => this.handle();
 
   private resetHeadersDeadline(): void {
     this.headersDeadline?.cancel();

@@ -9,6 +9,7 @@ const STATIC_FIELDS: readonly ReceivedField[] = STATIC_TABLE.map(({ name, value 
 
 /** The maximum size of the dynamic table: the default of SETTINGS_HEADER_TABLE_SIZE. */
 const TABLE_BYTES_MAX = 4096;
+const NO_BYTES = new Uint8Array(0);
 /** The size of a table entry besides its name and its value (§4.1). */
 const FIELD_OVERHEAD_BYTES = 32;
 
@@ -24,7 +25,7 @@ export class HeaderDecoder {
   private dynamic: ReceivedField[] = [];
   private dynamicBytes = 0;
   private tableBytesMax = TABLE_BYTES_MAX;
-  private bytes: Uint8Array = new Uint8Array(0);
+  private bytes: Uint8Array = NO_BYTES;
   private at = 0;
   /**
    * A cache of the last two decoded blocks, cleared when the dynamic table changes. A peer that doesn't use the table
@@ -45,6 +46,7 @@ export class HeaderDecoder {
     for (const cached of this.recent) if (isSameBytes(cached.block, block)) return cached.fields;
     this.isTableChanged = false;
     const fields = this.fieldsOf(block);
+    this.bytes = NO_BYTES; // the block is a view of a whole read from the socket
     if (this.isTableChanged) this.recent = [];
     else if (fields !== undefined) this.recent = [{ block: new Uint8Array(block), fields }, ...this.recent.slice(0, 1)];
     return fields;
