@@ -45,6 +45,8 @@ export interface ApiHost {
   readonly poolShare: Semaphore;
   /** Consults the operating system only for real sockets. */
   readonly sendQueues: Pick<SendQueues, "bytesOf">;
+  /** Called for each chunk of an HTTP body. One turn can read gigabytes of them, so the host may free dead ones here. */
+  readonly checkGarbage: () => void;
 }
 
 /** Creates a host on `clock`. Components missing from `overrides` use the Node implementations and are not shared. */
@@ -56,5 +58,6 @@ export function createApiHost(clock: Clock, overrides: Partial<Omit<ApiHost, "cl
     hasher: overrides.hasher ?? new BcryptThreads(),
     poolShare: overrides.poolShare ?? new Semaphore({ permits: POOL_TASKS_MAX }),
     sendQueues: overrides.sendQueues ?? new SendQueues(clock),
+    checkGarbage: overrides.checkGarbage ?? (() => undefined),
   };
 }

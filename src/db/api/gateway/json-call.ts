@@ -108,8 +108,9 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
     for (const listener of this.cancelListeners.splice(0)) listener();
   }
 
-  /** Counts the text of the request that is in memory. Throws RpcError if there is no room for it. */
-  holdText({ length }: string, { isIncomplete }: { readonly isIncomplete: boolean }): void {
+  /** Counts `length` characters of the request. Throws RpcError if there is no room for it. */
+  holdText(length: number, { isIncomplete }: { readonly isIncomplete: boolean }): void {
+    this.host.checkGarbage();
     const { memory } = this;
     const change = length - this.heldBytes;
     this.heldBytes = length;
@@ -277,13 +278,16 @@ function tooLarge(bytes: number, bytesMax: number): RpcError {
 
 /** Reads the whole body. Rejects with RpcError if it is too long, if memory is short, or if the client disconnects. */
 export async function readBody(request: HttpRequest, call: JsonCall, messageBytesMax: number): Promise<string> {
+  // A body without room is rejected before it is read.
+  const expected = Math.min(Number(request.headers["content-length"] ?? 0), JSON_FACTOR * messageBytesMax);
+  call.holdText(expected, { isIncomplete: true });
   let text = "";
   for await (const chunk of decodeUtf8Chunks(request)) {
     text += chunk;
     if (text.length > JSON_FACTOR * messageBytesMax) throw tooLarge(text.length, messageBytesMax);
-    call.holdText(text, { isIncomplete: true });
+    call.holdText(Math.max(expected, text.length), { isIncomplete: true });
   }
-  call.holdText(text, { isIncomplete: false });
+  call.holdText(text.length, { isIncomplete: false });
   return text;
 }
 
@@ -298,7 +302,7 @@ export async function* bodyObjects(
     call.memory?.awaitData(undefined); // the handler may take its time
     yield* splitter.push(chunk);
     if (splitter.rest.length > JSON_FACTOR * messageBytesMax) throw tooLarge(splitter.rest.length, messageBytesMax);
-    call.holdText(splitter.rest, { isIncomplete: true });
+    call.holdText(splitter.rest.length, { isIncomplete: true });
   }
   if (splitter.rest.trim() !== "") yield splitter.rest; // the decoder will report the syntax error
 }

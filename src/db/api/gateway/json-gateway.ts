@@ -107,7 +107,7 @@ export class JsonGateway {
       sendJson(response, httpStatus, body);
     }
     call.memory?.close();
-    request.resume(); // the connection is reusable once the rest of the request is read
+    request.on("data", host.checkGarbage).resume(); // the connection is reusable once the rest of the request is read
     observer?.handled?.(method, status, host.clock.now() - startedAt);
   }
 

@@ -20,6 +20,7 @@ export function tooManyRequestsError(): RpcError {
 export class CallMemory implements ReservedMemory {
   readonly account: MemoryAccount;
   private readonly memory: ClientMemory;
+  private readonly arrival: number;
   private requestBytes = 0;
   /** The part of `requestBytes` that `admitObjects` has counted. */
   private objectBytes = 0;
@@ -30,6 +31,7 @@ export class CallMemory implements ReservedMemory {
   /** The transport must call `close` when the call ends. */
   constructor(memory: ClientMemory, socket: ClientSocket) {
     this.memory = memory;
+    this.arrival = memory.calls++;
     this.account = memory.accountOf(socket);
   }
 
@@ -117,6 +119,7 @@ export class CallMemory implements ReservedMemory {
     };
     const waiter: Waiter = {
       account: this.account,
+      arrival: this.arrival,
       bytes,
       grant: (source) => {
         leave();
@@ -138,8 +141,10 @@ export class CallMemory implements ReservedMemory {
   shrinkTo(bytes: number): void {
     const { memory, account } = this;
     if (bytes < this.reservedBytes) this.resize(bytes);
-    // The overdraft is returned as soon as the rest fits into the connection's share.
-    if (memory.overdraft !== this || (bytes > 0 && !memory.hasShare(account, this.reservedBytes))) return;
+    if (memory.overdraft !== this) return;
+    // A small rest is counted even without room, so that a slow client doesn't keep the overdraft for it.
+    const isSmall = this.reservedBytes <= memory.limits.sharedBytes / 8;
+    if (!isSmall && !memory.hasShare(account, this.reservedBytes)) return;
     memory.overdraft = undefined;
     account.add("reserved", this.reservedBytes);
     memory.freed();

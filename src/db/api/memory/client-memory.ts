@@ -37,6 +37,8 @@ const DEFAULT_LIMITS: MemoryLimits = { sharedBytes: 128 * MIB, bytesMax: 256 * M
 /** A call that waits for memory, and holds none. */
 export interface Waiter {
   readonly account: MemoryAccount;
+  /** The number of calls that began before this one. */
+  readonly arrival: number;
   readonly bytes: number;
   /** Gives the call its bytes, from its connection's share or as the overdraft. */
   grant(source: "share" | "overdraft"): void;
@@ -55,6 +57,8 @@ export class ClientMemory implements Ledger {
   waiters = new Set<Waiter>();
   /** The call that has the overdraft. */
   overdraft: { readonly account: MemoryAccount } | undefined;
+  /** The number of calls so far. */
+  calls = 0;
   private readonly clock: Clock;
   private isWakeScheduled = false;
 

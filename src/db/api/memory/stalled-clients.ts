@@ -26,7 +26,7 @@ interface Budget {
   readonly isOverdrawn: boolean;
   readonly accounts: ReadonlyMap<unknown, MemoryAccount>;
   readonly overdraft: Holder | undefined;
-  waiters: Set<Holder>;
+  waiters: Set<Holder & { readonly arrival: number }>;
   mustRead(account: MemoryAccount): boolean;
 }
 
@@ -114,11 +114,11 @@ export class StalledClients {
     for (const account of accounts) if (account.usage.unread > 0) account.stalledMs += CHECK_MS;
     this.hasStalledReaders = accounts.some(isStalled);
     // A client that waits only for its own responses is no reason to disconnect anybody.
-    const blocked = [...memory.waiters].findLast(({ account }) => !isStalled(account) && !memory.mustRead(account));
-    this.blockedMs = blocked === undefined ? 0 : this.blockedMs + CHECK_MS;
-    // The older waiters arrived together with the stalled clients, and may stall as well. So the newest goes first.
-    if (blocked !== undefined && this.blockedMs >= BLOCKED_MS && this.disconnectReaders())
-      memory.waiters = new Set([blocked, ...memory.waiters]);
+    const isBlocked = memory.waiters.values().some(({ account }) => !isStalled(account) && !memory.mustRead(account));
+    this.blockedMs = isBlocked ? this.blockedMs + CHECK_MS : 0;
+    // The older calls arrived together with the stalled clients, and may stall as well. So the newest go first.
+    if (this.blockedMs >= BLOCKED_MS && this.disconnectReaders())
+      memory.waiters = new Set([...memory.waiters].sort((a, b) => b.arrival - a.arrival));
     this.stopIfIdle();
   }
 
@@ -131,7 +131,7 @@ export class StalledClients {
       this.disconnect(memory.overdraft.account);
     if (memory.isOverdrawn) {
       for (const account of largestFirst(memory.accounts.values().filter(isStalled)))
-        if (memory.responseBytes > memory.limits.sharedBytes) this.disconnect(account);
+        if (memory.responseBytes > memory.limits.sharedBytes / 2) this.disconnect(account);
     }
     return memory.accounts.size < connections;
   }
