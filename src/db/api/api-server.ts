@@ -46,7 +46,7 @@ export class ApiServer extends GrpcServer {
       callsMax: options.jsonCallsMax,
       observer,
     });
-    const webSockets = new WebSocketGateway(this.gateway, { memory, messageBytesMax });
+    const webSockets = new WebSocketGateway(this.gateway, { host, memory, messageBytesMax });
     const trackRequest = (request: http.IncomingMessage): void => {
       if (gatewayPathOf(request.url ?? "") !== undefined) observer?.calledOverHttp1?.(request.socket);
     };

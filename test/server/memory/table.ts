@@ -117,7 +117,8 @@ const RPC_ROWS: readonly Row[] = [
         request: watchOf({ ...VALUES, startRevision: 1n }),
         until: bytesReceived(20 * MB),
       },
-      { label: "large key", request: watchOf({ key: LARGE }), until: messagesReceived(1) },
+      // The admitted requests can fill the budget, so that none has room for the copies of its key.
+      { label: "large key", request: watchOf({ key: LARGE }), until: messagesReceived(1), expect: /too many requests/ },
     ],
   }),
   ...serviceRows(Lease, {

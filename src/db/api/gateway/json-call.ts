@@ -31,6 +31,8 @@ import { toJsonText } from "./json-text.ts";
 const METADATA_PREFIX = "grpc-metadata-";
 /** A JSON text is longer than its message: base64 alone adds a third. */
 const JSON_FACTOR = 2;
+/** A request is in memory as text, and again after it is parsed. */
+const COPIES = 2;
 /** A shorter text can't exceed the size limit, so its message isn't encoded to measure it. */
 const SMALL_CHARACTERS_MAX = 262_144;
 
@@ -112,8 +114,8 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
   holdText(length: number, { isIncomplete }: { readonly isIncomplete: boolean }): void {
     this.host.checkGarbage();
     const { memory } = this;
-    const change = length - this.heldBytes;
-    this.heldBytes = length;
+    const change = COPIES * length - this.heldBytes;
+    this.heldBytes += change;
     if (length <= TINY_REQUEST_BYTES) memory?.countRequest(change);
     else if (memory?.admitRequest(change) === false) throw tooManyRequestsError();
     memory?.awaitData(isIncomplete && length > TINY_REQUEST_BYTES ? () => this.response.destroy() : undefined);
@@ -276,11 +278,16 @@ function tooLarge(bytes: number, bytesMax: number): RpcError {
   return new RpcError("resource-exhausted", `grpc: received message larger than max (${bytes} vs. ${bytesMax})`);
 }
 
+/** Counts and returns the Content-Length, so that a body without room is rejected before it is read. */
+function admitDeclaredLength({ headers }: HttpRequest, call: JsonCall, messageBytesMax: number): number {
+  const length = Math.min(Number(headers["content-length"] ?? 0), JSON_FACTOR * messageBytesMax);
+  call.holdText(length, { isIncomplete: true });
+  return length;
+}
+
 /** Reads the whole body. Rejects with RpcError if it is too long, if memory is short, or if the client disconnects. */
 export async function readBody(request: HttpRequest, call: JsonCall, messageBytesMax: number): Promise<string> {
-  // A body without room is rejected before it is read.
-  const expected = Math.min(Number(request.headers["content-length"] ?? 0), JSON_FACTOR * messageBytesMax);
-  call.holdText(expected, { isIncomplete: true });
+  const expected = admitDeclaredLength(request, call, messageBytesMax);
   let text = "";
   for await (const chunk of decodeUtf8Chunks(request)) {
     text += chunk;
@@ -298,11 +305,19 @@ export async function* bodyObjects(
   messageBytesMax: number,
 ): AsyncGenerator<string, void, undefined> {
   const splitter = new ObjectSplitter();
+  /** The suspended handler keeps its last request until the next one. */
+  let lastLength = 0;
+  let expected = admitDeclaredLength(request, call, messageBytesMax);
   for await (const chunk of decodeUtf8Chunks(request)) {
-    call.memory?.awaitData(undefined); // the handler may take its time
-    yield* splitter.push(chunk);
+    for (const object of splitter.push(chunk)) {
+      [lastLength, expected] = [object.length, 0];
+      call.holdText(lastLength, { isIncomplete: false });
+      yield object;
+    }
     if (splitter.rest.length > JSON_FACTOR * messageBytesMax) throw tooLarge(splitter.rest.length, messageBytesMax);
-    call.holdText(splitter.rest.length, { isIncomplete: true });
+    call.holdText(lastLength + Math.max(expected, splitter.rest.length), {
+      isIncomplete: splitter.rest.length > TINY_REQUEST_BYTES,
+    });
   }
   if (splitter.rest.trim() !== "") yield splitter.rest; // the decoder will report the syntax error
 }

@@ -96,13 +96,10 @@ export class JsonGateway {
       if (method.kind === "unary" && response.headersSent) response.destroy();
       if (thrown instanceof DisconnectError) response.destroy();
       const error = thrown instanceof RpcError ? thrown : new RpcError("unknown", messageOf(thrown));
-      const [httpStatus, httpText] = HTTP_STATUSES[error.code];
+      const [httpStatus] = HTTP_STATUSES[error.code];
       status = error.status;
       const { message } = error;
-      const body =
-        method.kind === "unary"
-          ? { error: message, code: status, message }
-          : { error: { grpc_code: status, http_code: httpStatus, message, http_status: httpText, code: status } };
+      const body = method.kind === "unary" ? { error: message, code: status, message } : streamErrorBody(error);
       await call.waitForQueuedLines();
       sendJson(response, httpStatus, body);
     }
@@ -153,8 +150,8 @@ export class JsonGateway {
     for await (const text of bodyObjects(request, call, this.options.messageBytesMax)) {
       if (!scheduler.hasTime()) await scheduler.nextTurn();
       if (call.isCancelled) return;
-      yield this.decode(method, text, call);
       call.memory?.releaseObjects();
+      yield this.decode(method, text, call);
     }
   }
 
@@ -188,6 +185,12 @@ async function resultOf(
     if (outcome instanceof Encoded || typeof outcome === "string") return outcome;
     await call.memory?.waitFor(outcome.neededBytes);
   }
+}
+
+/** The last line of a stream that fails. */
+export function streamErrorBody({ code, status, message }: RpcError): object {
+  const [httpStatus, httpText] = HTTP_STATUSES[code];
+  return { error: { grpc_code: status, http_code: httpStatus, message, http_status: httpText, code: status } };
 }
 
 function sendPlainText(response: HttpResponse, status: number, text: string): void {

@@ -8,15 +8,17 @@ import type { Socket } from "node:net";
 import { Readable, Writable } from "node:stream";
 import type { WebSocket } from "ws";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
-import { CallMemory, type ClientMemory } from "../memory/index.ts";
+import { CallMemory, TINY_REQUEST_BYTES, tooManyRequestsError } from "../memory/index.ts";
 import { gatewayPathOf } from "./gateway-paths.ts";
-import type { JsonGateway } from "./json-gateway.ts";
+import { type JsonGateway, type JsonGatewayOptions, streamErrorBody } from "./json-gateway.ts";
 
 /** A web page can't set headers. It sends its token as the subprotocol that follows "Bearer", or as a cookie. */
 const TOKEN_PROTOCOL = "Bearer";
 /** Backpressure delays responses, but not pongs. A client that pings with this much unread is disconnected. */
 const UNREAD_BYTES_MAX = 16_777_216;
 
+/** A close code in IANA's registry. */
+const TRY_AGAIN_LATER = 1013;
 /** A longer line is sent in several frames of one message, so that it is never in memory as a whole. */
 const FRAME_CHARACTERS = 262_144;
 
@@ -28,16 +30,11 @@ export function isForWebSocket({ headers, url = "" }: http.IncomingMessage): boo
 /** Opens WebSockets for the gateway. */
 export class WebSocketGateway {
   private readonly gateway: JsonGateway;
-  private readonly memory: ClientMemory;
-  private readonly messageBytesMax: number;
+  private readonly options: Pick<JsonGatewayOptions, "host" | "memory" | "messageBytesMax">;
 
-  constructor(
-    gateway: JsonGateway,
-    { memory, messageBytesMax }: { readonly memory: ClientMemory; readonly messageBytesMax: number },
-  ) {
-    this.memory = memory;
+  constructor(gateway: JsonGateway, options: WebSocketGateway["options"]) {
     this.gateway = gateway;
-    this.messageBytesMax = messageBytesMax;
+    this.options = options;
   }
 
   /**
@@ -48,7 +45,7 @@ export class WebSocketGateway {
     const handshake = new WebSocketServer({
       noServer: true,
       clientTracking: false,
-      maxPayload: 2 * this.messageBytesMax, // JSON is longer than protobuf
+      maxPayload: 2 * this.options.messageBytesMax, // JSON is longer than protobuf
       handleProtocols: (protocols) => (protocols.has(TOKEN_PROTOCOL) ? TOKEN_PROTOCOL : false),
     });
     const { socket } = request;
@@ -56,7 +53,12 @@ export class WebSocketGateway {
     await new Promise((resolve) => {
       // ws calls back only after a valid handshake.
       handshake.handleUpgrade(request, socket, Buffer.alloc(0), (webSocket) => {
-        limitIncompleteMessages(webSocket, socket, new CallMemory(this.memory, socket));
+        limitIncompleteMessages(
+          webSocket,
+          socket,
+          new CallMemory(this.options.memory, socket),
+          this.options.host.checkGarbage,
+        );
         resolve(this.gateway.serve(new RequestOverSocket(webSocket, request), new ResponseOverSocket(webSocket)));
       });
     });
@@ -64,11 +66,25 @@ export class WebSocketGateway {
 }
 
 /** Counts the message that is arriving. The connection ends if there is no room for it. */
-function limitIncompleteMessages(webSocket: WebSocket, socket: Socket, memory: CallMemory): void {
+function limitIncompleteMessages(
+  webSocket: WebSocket,
+  socket: Socket,
+  memory: CallMemory,
+  checkGarbage: () => void,
+): void {
   let heldBytes = 0;
+  const reject = (): void => {
+    // `ws` would go on collecting the message. A reset instead of a close could discard the error.
+    socket.removeAllListeners("data").on("data", checkGarbage);
+    webSocket.send(JSON.stringify(streamErrorBody(tooManyRequestsError())));
+    webSocket.close(TRY_AGAIN_LATER);
+    socket.end();
+  };
   // This runs before the listener of `ws`, which reports the end of a message.
   socket.prependListener("data", ({ length }: Buffer) => {
-    if (!memory.admitRequest(length)) return webSocket.terminate();
+    checkGarbage();
+    if (length <= TINY_REQUEST_BYTES && heldBytes === 0) memory.countRequest(length);
+    else if (!memory.admitRequest(length)) return reject();
     heldBytes += length;
     memory.awaitData(() => webSocket.terminate());
   });

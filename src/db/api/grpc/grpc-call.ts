@@ -89,6 +89,8 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
   private singleRequest: Uint8Array | undefined;
   /** What `memory` counts for the messages that the handler has not received, or is still answering. */
   private heldBytes = 0;
+  /** The last message of a stream, which its suspended handler keeps until the next one. */
+  private currentMessageBytes = 0;
   private largestMessageBytes = 0;
   private cancelListeners: (() => void)[] = [];
   private drainListeners: (() => void)[] = [];
@@ -211,7 +213,10 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
 
   /** Counts each message in full from its first byte, so that one without room is rejected before it is copied. */
   private updateHeldBytes(): void {
-    const bytes = this.reader.expectedBytes + (this.singleRequest?.length ?? 0) + (this.requests?.heldBytes ?? 0);
+    const bytes =
+      this.reader.expectedBytes +
+      (this.singleRequest?.length ?? this.currentMessageBytes) +
+      (this.requests?.heldBytes ?? 0);
     const change = bytes - this.heldBytes;
     this.heldBytes = bytes;
     if (this.isTiny) this.memory.countRequest(change);
@@ -243,12 +248,13 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
     const { scheduler } = this.connection.host;
     for await (const message of messages) {
       if (!scheduler.hasTime()) await scheduler.nextTurn();
+      this.currentMessageBytes = message.length;
+      this.updateHeldBytes();
+      this.memory.releaseObjects();
       if (this.hasManyFields(message)) await this.admitWideRequest(message);
       const request = this.isOver ? undefined : this.decodeOrFail(message);
       if (request === undefined) return;
       yield request;
-      this.memory.releaseObjects();
-      this.updateHeldBytes();
     }
   }
 

@@ -64,7 +64,7 @@ export class CallMemory implements ReservedMemory {
     this.objectBytes += counted;
   }
 
-  /** Call this when the handler of a stream has finished with a request. */
+  /** Call this when the handler of a stream asks for its next request. */
   releaseObjects(): void {
     this.countRequest(-this.objectBytes);
     this.objectBytes = 0;

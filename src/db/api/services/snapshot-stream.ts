@@ -52,6 +52,8 @@ export async function streamSnapshot(
       await drainWithTimeout(responses, clock);
       burstBlobs = clock.now() - waitingSince < BURST.drainMsMax ? BURST.blobs : 0;
     }
+    // An HTTP/1.1 socket with a fast client drains without a turn of the event loop.
+    if (!scheduler.hasTime()) await scheduler.nextTurn();
     if (cancelled) return;
     requireAuth(member, call, "root of this member");
   }

@@ -136,8 +136,12 @@ export class WatchStream {
     return this.memory === undefined || (total <= this.memory.revisionBytesMax && this.memory.reserve(total));
   }
 
-  /** Accepts no more events until there is memory for the watcher's next revision, which has at least `bytes`. */
+  /**
+   * Accepts no more events until there is memory for the watcher's next revision, which has at least `bytes`. While
+   * other watchers of the stream are gathering, they continue instead, and this one tries again in a later pass.
+   */
   waitForMemory(watcher: Watcher, { revision, bytes }: Pick<Shortage, "revision" | "bytes">): void {
+    if (this.gatheredBytes > 0) return;
     this.shortage = { watcher, revision, bytes: Math.min(GROWTH_FACTOR * bytes, this.revisionBytesMax), isMet: false };
     this.freeUnusedMemory();
     this.onResponses?.();

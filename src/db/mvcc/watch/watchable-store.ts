@@ -351,9 +351,8 @@ export class WatchableStore {
       const bytes = watcherEvents.bytes + addedBytes;
       leave(pass, watcher);
       watcher.next = revision;
-      // While other watchers of the stream continue, this one only has to wait for a later pass.
       if (bytes > stream.revisionBytesMax) this.endTooLarge(watcher, revision);
-      else if (stream.gatheredBytes === 0) stream.waitForMemory(watcher, { revision, bytes });
+      else stream.waitForMemory(watcher, { revision, bytes });
     });
   }
 

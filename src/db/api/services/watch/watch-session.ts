@@ -215,24 +215,28 @@ export class WatchSession {
     if (this.flushing) return;
     this.flushing = true;
     await undefined; // batches everything that arrives in this turn
-    const { responses, encoder, host } = this.options;
+    const { responses, call } = this.options;
     while (!this.closed && (this.stream.hasResponses || this.stream.wantedBytes > 0)) {
       if (!responses.writable) await responses.drain();
       if (this.closed) break;
-      if (!this.stream.hasResponses) await supplyMemory(this.stream, this.options.call);
-      for (const next of groupIntoSeries(batchResponses(this.stream.take()))) {
-        // The responses already taken wait here; the store's limit per stream bounds them.
-        if (!responses.writable) await responses.drain();
-        if (!("type" in next)) {
-          if (next.some(({ events }) => events.length > EVENTS_AT_ONCE))
-            await host.scheduler.runTimeSliced(encoder.encodeAhead(next));
-          this.sendEvents(next);
-        } else if (next.type === "events") await this.sendLargeRevision(next);
-        else this.sendNotice(next);
-      }
-      this.stream.sent();
+      await (this.stream.hasResponses ? this.sendQueued() : supplyMemory(this.stream, call));
     }
     this.flushing = false;
+  }
+
+  /** A function of its own, because a suspended one would keep the events after their memory was returned. */
+  private async sendQueued(): Promise<void> {
+    const { responses, encoder, host } = this.options;
+    for (const next of groupIntoSeries(batchResponses(this.stream.take()))) {
+      if (!responses.writable) await responses.drain();
+      if (!("type" in next)) {
+        if (next.some(({ events }) => events.length > EVENTS_AT_ONCE))
+          await host.scheduler.runTimeSliced(encoder.encodeAhead(next));
+        this.sendEvents(next);
+      } else if (next.type === "events") await this.sendLargeRevision(next);
+      else this.sendNotice(next);
+    }
+    this.stream.sent();
   }
 
   private sendNotice(response: Exclude<WatchResponse, EventsResponse>): void {
