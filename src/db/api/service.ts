@@ -184,10 +184,7 @@ interface AnyMethod {
   readonly name: string;
   readonly input: DescMessage;
   readonly output: DescMessage;
-  /**
-   * The method changes nothing, and its responses may be large. A transport that is short of memory may drop one, and
-   * call the handler again later. A handler that returns Encoded has reserved the memory itself.
-   */
+  /** The method changes nothing, so a transport may make the client repeat a call whose response it has aborted. */
   readonly isRepeatable: boolean;
   /**
    * Rejects with RpcError if the caller may not send a wide request. A transport awaits it before it decodes one

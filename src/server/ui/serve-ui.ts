@@ -11,7 +11,7 @@ import { servePage } from "./pages.ts";
 const SECONDS_MAX = 600;
 /** The maximum number of lease TTLs that one request may ask for. */
 const REQUESTED_TTLS_MAX = 300;
-/** The approximate size of the largest file, and of a trace. */
+/** The approximate size of each of the large responses. */
 const LARGE_RESPONSE_BYTES = 1_048_576;
 
 const LEASES_PATH = "/ui/leases";
@@ -31,10 +31,11 @@ export interface UiOptions {
   readonly accessed: ((event: AccessEvent) => void) | undefined;
 }
 
-/** The memory to reserve for a request. Files and traces are large; the status must stay available without memory. */
+/** The memory to reserve for a request. Files, traces and surveys of leases are large; the status must stay available without memory. */
 export function uiResponseBytes(url: string): number {
   const pathname = URL.parse(url, "http://member")?.pathname ?? "";
-  const isLarge = pathname === TRACE_PATH || (pathname.startsWith("/ui/") && !UI_DATA_PATHS.includes(pathname));
+  const isFile = pathname.startsWith("/ui/") && !UI_DATA_PATHS.includes(pathname);
+  const isLarge = isFile || pathname === TRACE_PATH || pathname === LEASES_PATH;
   return isLarge ? LARGE_RESPONSE_BYTES : 0;
 }
 

@@ -59,6 +59,8 @@ function scalarText(field: DescField, bytes: Cursor): string {
   switch (field.scalar) {
     case ScalarType.BYTES:
       return `"${bytes.take(Number(bytes.varint())).toString("base64")}"`;
+    case ScalarType.STRING:
+      return JSON.stringify(bytes.take(Number(bytes.varint())).toString());
     case ScalarType.BOOL:
       return String(bytes.varint() !== 0n);
     case ScalarType.INT64:

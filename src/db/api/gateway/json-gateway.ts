@@ -114,13 +114,13 @@ export class JsonGateway {
     { request, response }: Exchange,
   ): Promise<void> {
     const message = await this.decode(method, await readBody(request, call, this.options.messageBytesMax), call);
-    const result = await resultOf(method, message, call);
+    const result = await method.handle(message as never, call);
     try {
       if (call.isCancelled) return;
       response.writeHead(200, { "content-type": "application/json" });
       if (result instanceof Encoded) {
         await call.write(jsonChunks(method.output, result.chunks), result.compactionWait);
-      } else call.writeText(result);
+      } else call.writeText(toJsonText(method.output, result));
       response.end();
     } finally {
       if (result instanceof Encoded) result.release();
@@ -163,27 +163,6 @@ export class JsonGateway {
     const message = fromJsonText(method.input, text);
     call.setRequest(message, text.length, this.options.messageBytesMax);
     return message;
-  }
-}
-
-/** Calls a handler, and again later if its response may wait and there is no memory for it. */
-async function resultOf(
-  method: Extract<BoundMethod, { kind: "unary" }>,
-  message: Request,
-  call: JsonCall,
-): Promise<Encoded | string> {
-  const attempt = async (): Promise<Encoded | string | { readonly neededBytes: number }> => {
-    const result = await method.handle(message as never, call);
-    if (result instanceof Encoded) return result;
-    const text = toJsonText(method.output, result);
-    return method.isRepeatable && call.memory?.admitResponse(text.length) === false
-      ? { neededBytes: text.length }
-      : text;
-  };
-  for (;;) {
-    const outcome = await attempt();
-    if (outcome instanceof Encoded || typeof outcome === "string") return outcome;
-    await call.memory?.waitFor(outcome.neededBytes);
   }
 }
 

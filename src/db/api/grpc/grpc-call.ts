@@ -286,23 +286,20 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
     if (method.kind === "server_stream") {
       void this.answerStream(() => method.handle(request as never, this, this));
     } else if (method.kind === "unary") {
-      this.answerUnary(() => method.handle(request as never, this), message);
+      this.answerUnary(() => method.handle(request as never, this));
     }
   }
 
   /** Responds synchronously if the handler returns synchronously, without allocating a promise. */
-  private answerUnary(
-    handle: () => Promise<Answer<AnyMessageInit>> | Answer<AnyMessageInit>,
-    message: Uint8Array,
-  ): void {
+  private answerUnary(handle: () => Promise<Answer<AnyMessageInit>> | Answer<AnyMessageInit>): void {
     try {
       const response = handle();
       if (response instanceof Promise)
         response.then(
-          (value) => this.succeed(value, message),
+          (value) => this.succeed(value),
           (error) => this.fail(error),
         );
-      else this.succeed(response, message);
+      else this.succeed(response);
     } catch (error) {
       this.fail(error);
     }
@@ -320,25 +317,13 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
     }
   }
 
-  private succeed(response: Answer<AnyMessageInit>, message: Uint8Array): void {
+  private succeed(response: Answer<AnyMessageInit>): void {
     try {
       const answer = this.encodeResponse(response);
-      const mayWait = this.method.isRepeatable && answer !== response;
-      if (mayWait && !this.memory.admitResponse(answer.length)) void this.answerLater(message, answer.length);
-      else if (answer.length > UNCHUNKED_BYTES_MAX) void this.answerStream(() => this.sendChunks(answer));
+      if (answer.length > UNCHUNKED_BYTES_MAX) void this.answerStream(() => this.sendChunks(answer));
       else this.sendWhole(answer);
     } catch (error) {
       this.fail(error); // the response can't be encoded
-    }
-  }
-
-  /** Computes a response again when there is memory for it. */
-  private async answerLater(message: Uint8Array, bytes: number): Promise<void> {
-    try {
-      await this.memory.waitFor(bytes);
-      this.answer(message);
-    } catch (error) {
-      this.fail(error);
     }
   }
 

@@ -18,7 +18,7 @@ import {
 import { systemClock } from "../../adapters/index.ts";
 import { createApiHost } from "../host.ts";
 import { ClientMemory } from "../memory/index.ts";
-import type { BoundMethod } from "../service.ts";
+import type { BoundMethod, Call } from "../service.ts";
 import type { HttpRequest, HttpResponse } from "./http-exchange.ts";
 import { Http2Connection, type Http2Options } from "./http2-connection.ts";
 
@@ -55,8 +55,9 @@ const get = {
   input: RangeRequestSchema,
   output: RangeResponseSchema,
   isRepeatable: true,
-  handle: (request: object) => {
+  handle: async (request: object, { memory }: Call) => {
     const { limit } = request as { limit: bigint };
+    await memory?.waitFor(Number(limit));
     return { kvs: [{ value: new Uint8Array(Number(limit)) }] };
   },
 } as const satisfies BoundMethod;

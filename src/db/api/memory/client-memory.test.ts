@@ -77,7 +77,7 @@ test("the response to a write may use what reads may not, and is refused beyond 
 
 test("clients that don't read are disconnected only when another one waits for their memory", async () => {
   const { pass, closed, call, unread } = budget();
-  const [stalled, smaller, slow] = [unread(90 * MB), unread(10 * MB), unread(80 * MB)];
+  const [stalled, smaller, slow] = [unread(110 * MB), unread(4 * MB), unread(45 * MB)];
   const read = (ms: number): void => {
     for (let left = ms; left > 0; left -= 500) {
       slow.add("unread", -1000);
@@ -90,7 +90,7 @@ test("clients that don't read are disconnected only when another one waits for t
   const isServed = waiting(call(), MB);
   read(1500);
   await nextTurn();
-  assert.deepEqual([closed, smaller.isClosed, slow.isClosed, isServed()], [[90 * MB], false, false, true]);
+  assert.deepEqual([closed, smaller.isClosed, slow.isClosed, isServed()], [[110 * MB], false, false, true]);
 });
 
 test("a call that works with the overdraft is not mistaken for a stalled client", () => {

@@ -14,35 +14,31 @@ export function clusterService(member: Member): readonly BoundMethod[] {
     header: headerOf(member, 0),
     members: member.cluster.members().map(memberMessage),
   });
-  return bind(
-    Cluster,
-    {
-      async memberAdd({ peerURLs, isLearner }, { principal }) {
-        checkUrls(peerURLs);
-        const added = await member.cluster.add({ peerUrls: peerURLs, isLearner }, principal);
-        return { ...memberListResponse(), member: memberMessage(added) };
-      },
-      async memberRemove({ ID }, { principal }) {
-        await member.cluster.remove(ID, principal);
-        return memberListResponse();
-      },
-      async memberUpdate({ ID, peerURLs }, { principal }) {
-        checkUrls(peerURLs);
-        await member.cluster.update(ID, peerURLs, principal);
-        return memberListResponse();
-      },
-      async memberList({ linearizable }, call) {
-        if (linearizable) await member.linearize();
-        requireAuth(member, call, "user or certificate");
-        return memberListResponse();
-      },
-      async memberPromote({ ID }, { principal }) {
-        await member.cluster.promote(ID, principal);
-        return memberListResponse();
-      },
+  return bind(Cluster, {
+    async memberAdd({ peerURLs, isLearner }, { principal }) {
+      checkUrls(peerURLs);
+      const added = await member.cluster.add({ peerUrls: peerURLs, isLearner }, principal);
+      return { ...memberListResponse(), member: memberMessage(added) };
     },
-    { repeatable: ["memberList"] },
-  );
+    async memberRemove({ ID }, { principal }) {
+      await member.cluster.remove(ID, principal);
+      return memberListResponse();
+    },
+    async memberUpdate({ ID, peerURLs }, { principal }) {
+      checkUrls(peerURLs);
+      await member.cluster.update(ID, peerURLs, principal);
+      return memberListResponse();
+    },
+    async memberList({ linearizable }, call) {
+      if (linearizable) await member.linearize();
+      requireAuth(member, call, "user or certificate");
+      return memberListResponse();
+    },
+    async memberPromote({ ID }, { principal }) {
+      await member.cluster.promote(ID, principal);
+      return memberListResponse();
+    },
+  });
 }
 
 function memberMessage({

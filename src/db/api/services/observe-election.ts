@@ -13,6 +13,15 @@ import { prefixRangeEnd } from "./queue-front.ts";
 import { linearizeStore, supplyMemory } from "./read-store.ts";
 import type { WaitQueues } from "./wait-queue.ts";
 
+/** Finds the oldest key of a queue, and searches again if it must wait for the memory to send the value. */
+export function findLeader(queues: WaitQueues, prefix: Uint8Array, call: Call): ReturnType<WaitQueues["findOldest"]> {
+  const again = () => findLeader(queues, prefix, call);
+  return queues.findOldest(prefix, call).then((found) => {
+    const bytes = found.kv === undefined ? 0 : found.kv.key.length + found.kv.value.length;
+    return call.memory?.admitResponse(bytes) === false ? call.memory.waitFor(bytes).then(again) : found;
+  });
+}
+
 /** Sends the current leader's value, then every later one, until the call is cancelled. */
 export async function observeElection(
   member: Member,
@@ -33,14 +42,11 @@ export async function observeElection(
     requirePermission(member, call, readAccessOf(kv)); // the permission may have been revoked meanwhile
     responses.send({ header: headerOf(member, revision), kv: keyValueMessage(kv) });
   };
-  /** Sends the current leader, or waits for one. Returns undefined if the search must be repeated. */
+  /** Sends the current leader, or waits for one. Returns undefined if the call is cancelled. */
   const sendLeader = async (): Promise<{ readonly key: Uint8Array; readonly from: number } | undefined> => {
-    const { kv: oldest, revision } = await queues.findOldest(prefix, call);
+    const { kv: oldest, revision } = await findLeader(queues, prefix, call);
     const leader = oldest ?? (await events.firstPut({ prefix, from: revision + 1 }));
     if (leader === undefined) return undefined;
-    const bytes = leader.key.length + leader.value.length;
-    if (oldest !== undefined && call.memory?.admitResponse(bytes) === false)
-      return call.memory.waitFor(bytes).then(() => undefined);
     const seenAt = Math.max(revision, leader.modRevision);
     send(leader, seenAt);
     call.memory?.shrinkTo(0);
@@ -49,7 +55,7 @@ export async function observeElection(
   await linearizeStore(member);
   while (!events.isCancelled) {
     const leader = await sendLeader();
-    if (leader === undefined) continue;
+    if (leader === undefined) return;
     await responses.drain();
     for await (const { type, kv } of events.watch(leader)) {
       if (type === "delete") break;

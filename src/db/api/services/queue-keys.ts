@@ -8,7 +8,7 @@
 // them may hold the lock, so the transaction also requires that an older key still exists.
 import type { Steps, Timer } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
-import { type Compare, isRefused, type PutRequest, type TxnRequest } from "../../mvcc/index.ts";
+import { type Compare, isRefused, type PutRequest, type RequestOp, type TxnRequest } from "../../mvcc/index.ts";
 import type { Caller } from "../access/caller.ts";
 import type { ApiHost } from "../host.ts";
 import type { LateListener, Member } from "../member.ts";
@@ -68,16 +68,17 @@ export class QueueKeys {
     caller: Caller,
   ): Promise<QueuedKey> {
     const { key } = use;
-    const put: PutRequest = { key, value: value ?? new Uint8Array(0), lease };
-    const request: TxnRequest = {
-      compare: [createdAt({ key, createRevision: 0 })],
-      success: [{ type: "put", request: put }],
-      failure: [
-        { type: "put", request: { ...put, ignoreValue: value === undefined } },
-        { type: "range", request: { key, keysOnly: true } },
-      ],
-    };
-    return recordWrite(use, await execute(this.member, { type: "txn", request }, caller, this.lateListener(use)));
+    const put = (request: Partial<PutRequest>): RequestOp[] => [
+      { type: "put", request: { key, value: value ?? new Uint8Array(0), lease, prevKv: true, ...request } },
+    ];
+    // A value appears only once, because it may be as large as a request.
+    const request: TxnRequest =
+      value === undefined
+        ? { compare: [createdAt({ key, createRevision: 0 })], success: put({}), failure: put({ ignoreValue: true }) }
+        : { compare: [], success: put({}), failure: [] };
+    const result = await execute(this.member, { type: "txn", request }, caller, this.lateListener(use));
+    caller.memory?.shrinkTo(0); // the call may now wait for a long time
+    return recordWrite(use, result);
   }
 
   /**
@@ -165,8 +166,9 @@ export function createdAt({ key, createRevision }: Place): Compare {
 
 function recordWrite(use: KeyUse, { responses, revision }: ResultOf<"txn">): QueuedKey {
   const { key, written: previous } = use;
-  const existing = responses[1]?.type === "range" ? responses[1].response.kvs[0] : undefined;
-  const { createRevision, version } = existing ?? { createRevision: revision, version: 1 };
+  const existing = responses[0]?.type === "put" ? responses[0].response.prevKv : undefined;
+  const createRevision = existing?.createRevision ?? revision;
+  const version = (existing?.version ?? 0) + 1;
   const followsOwn = previous?.isOwn === true && previous.createRevision === createRevision;
   const isOwn = version === 1 || (followsOwn && version === previous.version + 1);
   const written = { key, createRevision, revision, version, isOwn };
