@@ -48,6 +48,11 @@ export interface ReservedMemory extends RecordMemory, StreamMemory {
   countRequest(bytes: number): void;
   /** Like `reserve`, for a response that is complete. A small one waits only for its own client. */
   admitResponse(bytes: number): boolean;
+  /**
+   * Declares that the reservation is only a cache, until this is called with undefined. It then gets no overdraft, and
+   * `drop` must free it when other calls need memory.
+   */
+  useAsCache(drop: (() => void) | undefined): void;
   /** Frees the reservation, and resolves with one of `bytes`. Rejects with RpcError if the call ends first. */
   waitFor(bytes: number): Promise<void>;
 }
@@ -109,6 +114,24 @@ export class Encoded {
   static whole(chunks: readonly Uint8Array[]): Encoded {
     const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
     return new Encoded(chunks, { length, release: noop });
+  }
+
+  /**
+   * Returns the same response for one reader, which frees each chunk, and its part of `memory`, when it takes the next.
+   * Returns a small or lazily encoded response unchanged.
+   */
+  consumable(memory: Pick<ReservedMemory, "shrinkTo"> | undefined): Encoded {
+    if (!Array.isArray(this.chunks) || this.length <= UNCHUNKED_BYTES_MAX) return this;
+    return new Encoded(consume(this.chunks, this.length, memory), { length: this.length, release: this.release });
+  }
+}
+
+function* consume(chunks: Uint8Array[], length: number, memory: Pick<ReservedMemory, "shrinkTo"> | undefined) {
+  chunks.reverse();
+  for (let left = length, chunk = chunks.pop(); chunk !== undefined; chunk = chunks.pop()) {
+    memory?.shrinkTo(left);
+    yield chunk;
+    left -= chunk.length;
   }
 }
 

@@ -11,10 +11,10 @@ const SHARED_BYTES = 1_000_000;
 const prefix = true;
 
 /** A member whose budget is about twice its data, and clients with their own connections. */
-async function crowd(resources: AsyncDisposableStack) {
+async function crowd(resources: AsyncDisposableStack, { sharedBytes = SHARED_BYTES } = {}) {
   const closed: string[] = [];
   const served = await serveMember({
-    clientMemory: { sharedBytes: SHARED_BYTES, bytesMax: 2 * SHARED_BYTES },
+    clientMemory: { sharedBytes, bytesMax: 2 * sharedBytes, responseBytesMax: 2 * sharedBytes },
     observer: { closedUnread: (client) => closed.push(client) },
   });
   resources.use(served);
@@ -64,4 +64,22 @@ test("writes whose responses do not fit together all take effect, and some lose 
   assert.ok(errors.length > 0 && errors.length < CLIENTS, `${errors.length} responses were cut`);
   for (const error of errors) assert.match(error.message, /was carried out, but the response is too large/);
   assert.equal((await writer.get("done/", { prefix })).kvs.length, CLIENTS);
+});
+
+test("a client can read while its own watchers are paused, and they miss nothing", async () => {
+  await using resources = new AsyncDisposableStack();
+  const { closed, writer } = await crowd(resources, { sharedBytes: 4 * SHARED_BYTES });
+  const startRevision = (await writer.put("hot", "")).header.revision;
+  const streams = [1, 2].map(() => writer.watch("hot", { startRevision })[Symbol.asyncIterator]());
+  await Promise.all(streams.map((stream) => stream.next()));
+  const PUTS = 200;
+  for (let at = 0; at < PUTS; at++) await writer.put("hot", Buffer.alloc(100_000));
+  for (const stream of streams) {
+    for (let seen = 0; seen < PUTS;) {
+      const { value } = await stream.next();
+      for (const { kv } of value?.events ?? []) assert.equal(kv.modRevision, startRevision + ++seen);
+      await writer.get("hot");
+    }
+  }
+  assert.deepEqual(closed, []);
 });

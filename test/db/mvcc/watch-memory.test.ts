@@ -29,6 +29,7 @@ function client(watchable: WatchableStore, room: () => number) {
   });
   /** Does what the API does, and returns whether there was anything to do. */
   const serve = (): boolean => {
+    stream.setPaused(false);
     const responses = stream.take();
     for (const response of responses) received[response.watchId]?.push({ ...response, storeRevision: 0 });
     stream.sent();
@@ -38,12 +39,16 @@ function client(watchable: WatchableStore, room: () => number) {
     stream.resume();
     return true;
   };
-  return { memory, received, serve };
+  const drop = (): void => {
+    stream.dropEvents(stream.take());
+    assert.equal(memory.bytes, 0, "a paused stream frees all of its memory");
+  };
+  return { memory, received, serve, drop };
 }
 
 test(`watchers receive the same events however little memory they get (${replay})`, async () => {
   const write = command.filter(({ type }) => type !== "compact");
-  const step = fc.oneof(write, fc.constantFrom("sync", "sync", "serve"), fc.nat(400));
+  const step = fc.oneof(write, fc.constantFrom("sync", "sync", "serve", "drop"), fc.nat(400));
   const property = fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
     const watchable = new WatchableStore(new Store(new MemoryEngine()), { announcedEventsMax: 2 });
     let room = 0;
@@ -53,8 +58,10 @@ test(`watchers receive the same events however little memory they get (${replay}
       if (typeof each === "number") room = each;
       else if (each === "sync") watchable.syncWatchers(1);
       else if (each === "serve") serveAll();
+      else if (each === "drop") clients[0]?.drop();
       else watchable.apply(each);
     }
+    serveAll();
     let isBusy = true;
     for (let rounds = 0; isBusy; rounds++) {
       assert.ok(rounds < 10_000, "the watchers make progress");

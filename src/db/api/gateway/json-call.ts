@@ -31,8 +31,6 @@ import { toJsonText } from "./json-text.ts";
 const METADATA_PREFIX = "grpc-metadata-";
 /** A JSON text is longer than its message: base64 alone adds a third. */
 const JSON_FACTOR = 2;
-/** A request is in memory as text, and again after it is parsed. */
-const COPIES = 2;
 /** A shorter text can't exceed the size limit, so its message isn't encoded to measure it. */
 const SMALL_CHARACTERS_MAX = 262_144;
 
@@ -58,6 +56,7 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
   private heldBytes = 0;
   /** What the connection's account counts for the response. */
   private unreadBytes = 0;
+  private readonly aborted = Promise.withResolvers<never>();
   isCancelled = false;
   requestBytes = 0;
 
@@ -75,25 +74,26 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
   }
 
   /**
-   * Runs `runHandler`. If the timeout in the Grpc-Timeout header expires first, cancels the call and rejects;
-   * `runHandler` must then send nothing more.
+   * Runs `runHandler`. If the timeout in the Grpc-Timeout header expires first, or the request is cut off, cancels the
+   * call and rejects; `runHandler` must then send nothing more.
    */
   async withDeadline(runHandler: () => Promise<void>): Promise<void> {
     const timeoutMs = this.timeoutMs();
     if (isExpired(timeoutMs)) throw deadlineError();
     const handlerDone = runHandler();
-    if (timeoutMs === undefined) return handlerDone;
-    const expiry = Promise.withResolvers<never>();
-    const timer = this.host.clock.after(timeoutMs, () => {
-      this.cancel();
-      expiry.reject(deadlineError());
-      handlerDone.catch(rethrowBug); // nothing else awaits it now
-    });
+    const timer =
+      timeoutMs === undefined ? undefined : this.host.clock.after(timeoutMs, () => this.abort(deadlineError()));
     try {
-      await Promise.race([handlerDone, expiry.promise]);
+      await Promise.race([handlerDone, this.aborted.promise]);
     } finally {
-      timer.cancel();
+      timer?.cancel();
+      if (this.isCancelled) handlerDone.catch(rethrowBug); // nothing else awaits it now
     }
+  }
+
+  private abort(error: RpcError): void {
+    this.cancel();
+    this.aborted.reject(error);
   }
 
   private timeoutMs(): number | undefined {
@@ -114,11 +114,20 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
   holdText(length: number, { isIncomplete }: { readonly isIncomplete: boolean }): void {
     this.host.checkGarbage();
     const { memory } = this;
-    const change = COPIES * length - this.heldBytes;
-    this.heldBytes += change;
+    const change = length - this.heldBytes;
     if (length <= TINY_REQUEST_BYTES) memory?.countRequest(change);
     else if (memory?.admitRequest(change) === false) throw tooManyRequestsError();
-    memory?.awaitData(isIncomplete && length > TINY_REQUEST_BYTES ? () => this.response.destroy() : undefined);
+    // A complete request is in memory again after it is parsed.
+    const parsedBytes = isIncomplete ? 0 : length;
+    memory?.countRequest(parsedBytes);
+    this.heldBytes = length + parsedBytes;
+    memory?.awaitData(isIncomplete && length > TINY_REQUEST_BYTES ? () => this.cutOff() : undefined);
+  }
+
+  /** Rejects a request whose client has stopped sending, and frees the part that has arrived. */
+  private cutOff(): void {
+    this.response.once("finish", () => this.request.destroy());
+    this.abort(tooManyRequestsError());
   }
 
   private countUnread(bytes: number): void {

@@ -119,7 +119,7 @@ export class JsonGateway {
       if (call.isCancelled) return;
       response.writeHead(200, { "content-type": "application/json" });
       if (result instanceof Encoded) {
-        await call.write(jsonChunks(method.output, result.chunks), result.compactionWait);
+        await call.write(jsonChunks(method.output, result.consumable(call.memory).chunks), result.compactionWait);
       } else call.writeText(toJsonText(method.output, result));
       response.end();
     } finally {

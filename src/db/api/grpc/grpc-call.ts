@@ -320,7 +320,8 @@ export class GrpcCall implements StreamListener, Call, Responses<AnyMessageInit>
   private succeed(response: Answer<AnyMessageInit>): void {
     try {
       const answer = this.encodeResponse(response);
-      if (answer.length > UNCHUNKED_BYTES_MAX) void this.answerStream(() => this.sendChunks(answer));
+      if (answer.length > UNCHUNKED_BYTES_MAX)
+        void this.answerStream(() => this.sendChunks(answer.consumable(this.memory)));
       else this.sendWhole(answer);
     } catch (error) {
       this.fail(error); // the response can't be encoded

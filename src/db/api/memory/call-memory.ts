@@ -19,12 +19,12 @@ export function tooManyRequestsError(): RpcError {
 
 export class CallMemory implements ReservedMemory {
   readonly account: MemoryAccount;
+  reservedBytes = 0;
   private readonly memory: ClientMemory;
   private readonly arrival: number;
   private requestBytes = 0;
   /** The part of `requestBytes` that `admitObjects` has counted. */
   private objectBytes = 0;
-  private reservedBytes = 0;
   private waiter: Waiter | undefined;
   private isClosed = false;
 
@@ -46,9 +46,10 @@ export class CallMemory implements ReservedMemory {
   // ---- the request
 
   admitRequest(bytes: number): boolean {
-    const { requests } = this.account.usage;
-    const isAdmitted =
-      bytes <= 0 || requests + bytes <= this.memory.smallBytes || this.findRoom(requests - this.requestBytes, bytes);
+    const { memory, account } = this;
+    const { requests } = account.usage;
+    const fits = (): boolean => memory.hasRoomForRequest(requests - this.requestBytes, bytes);
+    const isAdmitted = bytes <= 0 || requests + bytes <= memory.smallBytes || this.findRoom(fits);
     if (isAdmitted) this.countRequest(bytes);
     return isAdmitted;
   }
@@ -60,7 +61,8 @@ export class CallMemory implements ReservedMemory {
   admitObjects(countFields: (fieldsMax: number) => number): void {
     const bytes = FIELD_BYTES * countFields(this.responseBytesMax / FIELD_BYTES);
     const counted = Math.min(bytes, this.memory.limits.bytesMax / 2);
-    if (bytes > this.responseBytesMax || !this.admitRequest(counted)) throw tooManyRequestsError();
+    if (bytes > this.responseBytesMax) throw new RpcError("invalid-argument", "etcdserver: request is too large");
+    if (!this.admitRequest(counted)) throw tooManyRequestsError();
     this.objectBytes += counted;
   }
 
@@ -92,7 +94,9 @@ export class CallMemory implements ReservedMemory {
     if (bytes <= this.reservedBytes) return true;
     if (this.isClosed || account.isClosed) return false;
     if (memory.overdraft === this || memory.hasShare(account, bytes - this.reservedBytes)) return this.resize(bytes);
-    return memory.waiters.size === 0 && memory.offersOverdraft(account) && this.overdraw(bytes);
+    return (
+      memory.waiters.size === 0 && !memory.caches.has(this) && memory.offersOverdraft(account) && this.overdraw(bytes)
+    );
   }
 
   admitResponse(bytes: number): boolean {
@@ -104,13 +108,19 @@ export class CallMemory implements ReservedMemory {
     if (bytes <= memory.smallBytes) return true;
     if (this.isClosed || account.isClosed) return false;
     if (memory.overdraft === this) account.stalledMs = 0;
-    if (memory.overdraft === this || this.findRoom(account.bytes, bytes - reservedBytes)) return this.resize(bytes);
-    return memory.overdraft === undefined && this.overdraw(bytes);
+    if (memory.overdraft === this) return this.resize(bytes);
+    // A large response would keep the reads of others waiting if it counted against their shares.
+    const isLarge = bytes > memory.limits.sharedBytes;
+    const mayOverdraw = (): boolean =>
+      memory.overdraft === undefined && memory.responseBytes - reservedBytes <= memory.limits.bytesMax;
+    if (!this.findRoom(() => (isLarge && mayOverdraw()) || memory.hasRoomForWrite(bytes - reservedBytes))) return false;
+    return isLarge && mayOverdraw() ? this.overdraw(bytes) : this.resize(bytes);
   }
 
   async waitFor(bytes: number): Promise<void> {
     this.shrinkTo(0);
     if (this.isClosed) throw cancelledError();
+    if (!this.memory.hasShare(this.account, bytes)) this.memory.dropCaches();
     if (this.reserve(bytes)) return;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const leave = (): void => {
@@ -142,16 +152,24 @@ export class CallMemory implements ReservedMemory {
     const { memory, account } = this;
     if (bytes < this.reservedBytes) this.resize(bytes);
     if (memory.overdraft !== this) return;
-    // A small rest is counted even without room, so that a slow client doesn't keep the overdraft for it.
+    // The rest needs no share, because it doesn't grow. A slow client would otherwise keep the overdraft.
     const isSmall = this.reservedBytes <= memory.limits.sharedBytes / 8;
-    if (!isSmall && !memory.hasShare(account, this.reservedBytes)) return;
+    if (!isSmall && memory.responseBytes + this.reservedBytes > memory.limits.bytesMax) return;
     memory.overdraft = undefined;
     account.add("reserved", this.reservedBytes);
     memory.freed();
   }
 
+  useAsCache(drop: (() => void) | undefined): void {
+    const { caches, overdraft } = this.memory;
+    if (drop === undefined || this.isClosed) caches.delete(this);
+    else if (overdraft === this) drop();
+    else caches.set(this, drop);
+  }
+
   close(): void {
     if (this.isClosed) return;
+    if (this.memory.caches.size > 0) this.useAsCache(undefined);
     this.waiter?.cancel();
     this.awaitData(undefined);
     this.countRequest(-this.requestBytes);
@@ -159,10 +177,11 @@ export class CallMemory implements ReservedMemory {
     this.isClosed = true;
   }
 
-  private findRoom(otherBytes: number, bytes: number): boolean {
-    if (this.memory.hasRoom(otherBytes, bytes)) return true;
-    this.memory.stalled.reclaim(this.account);
-    return this.memory.hasRoom(otherBytes, bytes);
+  private findRoom(fits: () => boolean): boolean {
+    if (fits()) return true;
+    this.memory.dropCaches();
+    if (!fits()) this.memory.stalled.reclaim(this.account);
+    return fits();
   }
 
   private overdraw(bytes: number): true {

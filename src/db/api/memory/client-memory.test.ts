@@ -11,7 +11,7 @@ const MB = 1_000_000;
 function budget() {
   const clock = new ManualClock();
   const closed: number[] = [];
-  const limits = { sharedBytes: 100 * MB, bytesMax: 200 * MB };
+  const limits = { sharedBytes: 100 * MB, bytesMax: 200 * MB, responseBytesMax: 100 * MB };
   const memory = new ClientMemory(clock, limits, (_client, bytes) => closed.push(bytes));
   const call = (socket = new PassThrough()) => new CallMemory(memory, socket);
   const unread = (bytes: number) => {
@@ -64,33 +64,53 @@ test("small responses and requests pass however full the budget is, unless their
   const { socket } = unread(210 * MB);
   const other = call();
   assert.ok(other.admitResponse(60_000) && other.reserveUrgently(60_000) && other.admitRequest(60_000));
-  assert.deepEqual([other.reserve(MB), other.admitRequest(MB)], [false, false]);
+  assert.deepEqual([other.reserve(MB), other.admitRequest(MB)], [false, true]);
   assert.equal(call(socket as PassThrough).admitResponse(10), false);
 });
 
 test("the response to a write may use what reads may not, and is refused beyond that", () => {
   const { call } = budget();
-  assert.ok(call().reserve(50 * MB) && call().reserve(900 * MB));
+  assert.ok(call().reserve(50 * MB) && call().reserve(30 * MB));
   assert.equal(call().reserve(100 * MB), false);
   assert.deepEqual([call().reserveUrgently(100 * MB), call().reserveUrgently(100 * MB)], [true, false]);
 });
 
 test("clients that don't read are disconnected only when another one waits for their memory", async () => {
   const { pass, closed, call, unread } = budget();
-  const [stalled, smaller, slow] = [unread(110 * MB), unread(4 * MB), unread(45 * MB)];
+  unread(160 * MB);
+  const [smaller, slow] = [unread(4 * MB), unread(45 * MB)];
   const read = (ms: number): void => {
     for (let left = ms; left > 0; left -= 500) {
       slow.add("unread", -1000);
       pass(500);
     }
   };
-  waiting(call(stalled.socket as PassThrough), MB);
   read(10_000);
   assert.deepEqual(closed, []);
   const isServed = waiting(call(), MB);
   read(1500);
   await nextTurn();
-  assert.deepEqual([closed, smaller.isClosed, slow.isClosed, isServed()], [[110 * MB], false, false, true]);
+  assert.deepEqual([closed, smaller.isClosed, slow.isClosed, isServed()], [[160 * MB], false, false, true]);
+});
+
+test("a client that reads only some of its streams is disconnected in the end", () => {
+  const { pass, closed, call, unread } = budget();
+  const polling = unread(210 * MB);
+  waiting(call(), MB);
+  for (let seconds = 0; seconds < 11; seconds++) {
+    assert.equal(closed.length, seconds < 10 ? 0 : 1);
+    polling.add("unread", -1);
+    pass(1000);
+  }
+});
+
+test("the events for a paused client never get the overdraft, and give way to other calls", async () => {
+  const { memory, call } = budget();
+  const paused = call();
+  paused.useAsCache(() => paused.shrinkTo(0));
+  assert.deepEqual([paused.reserve(50 * MB), paused.reserve(51 * MB)], [true, false]);
+  await call().waitFor(40 * MB);
+  assert.deepEqual([paused.reservedBytes, memory.overdraft], [0, undefined]);
 });
 
 test("a call that works with the overdraft is not mistaken for a stalled client", () => {
@@ -119,7 +139,7 @@ test("requests that have stopped arriving give way to a new one, and those that 
   assert.deepEqual([call().admitRequest(2 * MB), cutOff], [true, ["silent"]]);
 });
 
-test("at twice the budget, the largest connection is closed at once", () => {
+test("far beyond the budget, the largest connection is closed at once", () => {
   const { memory, closed, unread } = budget();
   const [large, small] = [unread(300 * MB), unread(101 * MB)];
   large.add("unread", 500 * MB); // its socket is closing

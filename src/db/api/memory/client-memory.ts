@@ -8,10 +8,11 @@
 // connection may hold 64 MiB, and 20 connections 6 MiB each. Large requests therefore always leave room for smaller
 // ones. In addition, one call at a time has the *overdraft*, which lies outside the budget.
 //
-//   what needs memory                 its share is a part of   if it gets neither that nor the overdraft
-//   a read, or the events of a watch  `sharedBytes`            it frees all that it has, waits, and starts again
-//   the response to a write           `bytesMax`               the response is cut; the write takes effect
-//   a request that is arriving        `bytesMax`               it is rejected (the overdraft is not for requests)
+//   what needs memory                 may use                            if there is no room
+//   a read, or the events of a watch  its share, or the overdraft        it frees all, waits, and starts again
+//   events for a client that pauses   its share, until others need it    they are read from the history later
+//   the response to a write           all that is free, and an overdraft the response is cut; the write takes effect
+//   a request that is arriving        its share of the whole budget      it is rejected
 //
 // call-memory.ts is the interface for calls. stalled-clients.ts takes memory back from clients that make no progress.
 import type { Clock } from "../../../base/index.ts";
@@ -24,7 +25,7 @@ const MIB = 1_048_576;
 const SMALL_BYTES_MAX = 65_536;
 
 export interface MemoryLimits {
-  /** The part of the budget that work may use if it can wait. */
+  /** The part of the budget that is divided into shares for work that can wait. */
   readonly sharedBytes: number;
   /** The whole budget. It is also the largest overdraft of a watch stream. */
   readonly bytesMax: number;
@@ -56,7 +57,9 @@ export class ClientMemory implements Ledger {
   /** In the order in which they get the overdraft. */
   waiters = new Set<Waiter>();
   /** The call that has the overdraft. */
-  overdraft: { readonly account: MemoryAccount } | undefined;
+  overdraft: { readonly account: MemoryAccount; readonly reservedBytes: number } | undefined;
+  /** For each call whose reservation is only a cache, the function that makes it give the memory back. */
+  readonly caches = new Map<unknown, () => void>();
   /** The number of calls so far. */
   calls = 0;
   private readonly clock: Clock;
@@ -104,7 +107,7 @@ export class ClientMemory implements Ledger {
 
   /** Whether the responses that earlier overdrafts have left behind must shrink before there is another. */
   get isOverdrawn(): boolean {
-    return this.responseBytes > (this.limits.sharedBytes + this.limits.bytesMax) / 2;
+    return this.responseBytes > this.limits.bytesMax;
   }
 
   /** Whether a connection's share has room for `bytes` more, for work that can wait. */
@@ -113,9 +116,26 @@ export class ClientMemory implements Ledger {
     return held <= this.smallBytes || held + this.responseBytes + bytes <= this.limits.sharedBytes;
   }
 
-  /** Whether there is room for `bytes` more of work that cannot wait, beside `otherBytes` of the same connection. */
-  hasRoom(otherBytes: number, bytes: number): boolean {
-    return otherBytes + this.bytes + bytes <= this.limits.bytesMax;
+  /**
+   * Whether there is room for `bytes` more of a request, beside `otherBytes` of the same connection. Responses count
+   * only up to `sharedBytes`, so that a flood of them doesn't stop large writes.
+   */
+  hasRoomForRequest(otherBytes: number, bytes: number): boolean {
+    const { sharedBytes, bytesMax } = this.limits;
+    return otherBytes + this.total.requests + Math.min(this.responseBytes, sharedBytes) + bytes <= bytesMax;
+  }
+
+  /** Whether there is room for `bytes` more of the response to a write. Many of them together may use an overdraft. */
+  hasRoomForWrite(bytes: number): boolean {
+    const { sharedBytes, responseBytesMax } = this.limits;
+    return this.responseBytes + (this.overdraft?.reservedBytes ?? 0) + bytes <= sharedBytes + responseBytesMax;
+  }
+
+  /** Takes back the memory of caches. Never call this while the store is notifying watchers. */
+  dropCaches(): void {
+    const drops = [...this.caches.values()];
+    this.caches.clear();
+    for (const drop of drops) drop();
   }
 
   /** Whether a client has so many unread responses that it must read before it gets any more. */

@@ -9,17 +9,19 @@ import type { MemoryAccount } from "./memory-account.ts";
 const CHECK_MS = 100;
 /** A closed connection loses all its calls, so a client may pause for a while. This is below etcdctl's timeout. */
 const READER_STALLED_MS = 3000;
-/** A request that is cut off only has to be sent again. */
-const SENDER_STALLED_MS = 200;
+/** A request that is cut off only has to be sent again. This still allows for a few lost packets. */
+const SENDER_STALLED_MS = 1000;
 /** Waiters are blocked if none of them has received the overdraft for this long. */
 const BLOCKED_MS = 1000;
+/** A client may read some streams and not others. After this long, the largest connections count as stalled too. */
+const BLOCKED_MS_MAX = 10_000;
 
 /** Reports that the connection to `client` (address and port) was closed to free its memory. */
 export type MemoryReport = (client: string, bytes: number) => void;
 
 /** What this file needs of ClientMemory. */
 interface Budget {
-  readonly limits: { readonly sharedBytes: number; readonly bytesMax: number };
+  readonly limits: { readonly sharedBytes: number; readonly bytesMax: number; readonly responseBytesMax: number };
   readonly smallBytes: number;
   readonly bytes: number;
   readonly responseBytes: number;
@@ -75,13 +77,14 @@ export class StalledClients {
 
   /**
    * Starts the checks if memory is short. Tiny requests and small responses are counted without asking for room, so as
-   * a last resort, this closes the largest connection at twice the budget.
+   * a last resort, this closes the largest connection beyond all that the other rules allow.
    */
   watch(): void {
     const { memory } = this;
     if (!this.isShort) return;
     this.checks ??= this.clock.every(CHECK_MS, () => this.check());
-    if (memory.bytes <= 2 * memory.limits.bytesMax) return;
+    const { sharedBytes, bytesMax, responseBytesMax } = memory.limits;
+    if (memory.bytes <= sharedBytes + bytesMax + responseBytesMax) return;
     const [largest] = largestFirst(memory.accounts.values());
     if (largest !== undefined && largest.bytes > memory.smallBytes) this.disconnect(largest);
   }
@@ -114,7 +117,9 @@ export class StalledClients {
     for (const account of accounts) if (account.usage.unread > 0) account.stalledMs += CHECK_MS;
     this.hasStalledReaders = accounts.some(isStalled);
     // A client that waits only for its own responses is no reason to disconnect anybody.
-    const isBlocked = memory.waiters.values().some(({ account }) => !isStalled(account) && !memory.mustRead(account));
+    const waitsForOthers = ({ account }: Holder): boolean =>
+      memory.isOverdrawn || (account !== memory.overdraft?.account && !memory.mustRead(account));
+    const isBlocked = memory.waiters.values().some(waitsForOthers);
     this.blockedMs = isBlocked ? this.blockedMs + CHECK_MS : 0;
     // The older calls arrived together with the stalled clients, and may stall as well. So the newest go first.
     if (this.blockedMs >= BLOCKED_MS && this.disconnectReaders())
@@ -132,6 +137,10 @@ export class StalledClients {
     if (memory.isOverdrawn) {
       for (const account of largestFirst(memory.accounts.values().filter(isStalled)))
         if (memory.responseBytes > memory.limits.sharedBytes / 2) this.disconnect(account);
+    }
+    if (this.blockedMs >= BLOCKED_MS_MAX) {
+      for (const account of largestFirst(memory.accounts.values().filter(({ usage }) => usage.unread > 0)))
+        if (memory.isOverdrawn) this.disconnect(account);
     }
     return memory.accounts.size < connections;
   }

@@ -10,7 +10,7 @@ import type { Call, Responses } from "../service.ts";
 import { headerOf } from "./headers.ts";
 import { keyValueMessage } from "./kv/kv-messages.ts";
 import { prefixRangeEnd } from "./queue-front.ts";
-import { linearizeStore, supplyMemory } from "./read-store.ts";
+import { linearizeStore } from "./read-store.ts";
 import type { WaitQueues } from "./wait-queue.ts";
 
 /** Finds the oldest key of a queue, and searches again if it must wait for the memory to send the value. */
@@ -38,9 +38,13 @@ export async function observeElection(
   },
 ): Promise<void> {
   const events = new ElectionWatcher(member, call);
-  const send = (kv: StoredKeyValue, revision: number): void => {
+  const send = async (kv: StoredKeyValue, revision: number): Promise<void> => {
+    // The observers of an election share its events, so these need memory only when they are encoded.
+    const bytes = kv.key.length + kv.value.length;
+    if (call.memory?.admitResponse(bytes) === false) await call.memory.waitFor(bytes);
     requirePermission(member, call, readAccessOf(kv)); // the permission may have been revoked meanwhile
     responses.send({ header: headerOf(member, revision), kv: keyValueMessage(kv) });
+    call.memory?.shrinkTo(0);
   };
   /** Sends the current leader, or waits for one. Returns undefined if the call is cancelled. */
   const sendLeader = async (): Promise<{ readonly key: Uint8Array; readonly from: number } | undefined> => {
@@ -48,8 +52,7 @@ export async function observeElection(
     const leader = oldest ?? (await events.firstPut({ prefix, from: revision + 1 }));
     if (leader === undefined) return undefined;
     const seenAt = Math.max(revision, leader.modRevision);
-    send(leader, seenAt);
-    call.memory?.shrinkTo(0);
+    await send(leader, seenAt);
     return { key: new Uint8Array(leader.key), from: seenAt + 1 };
   };
   await linearizeStore(member);
@@ -59,7 +62,7 @@ export async function observeElection(
     await responses.drain();
     for await (const { type, kv } of events.watch(leader)) {
       if (type === "delete") break;
-      send(kv, kv.modRevision);
+      await send(kv, kv.modRevision);
       await responses.drain();
     }
   }
@@ -68,14 +71,12 @@ export async function observeElection(
 /** The events of a call that watches one key after another. */
 class ElectionWatcher {
   private readonly member: Member;
-  private readonly call: Call;
   private wake: () => void = () => undefined;
   private stream: WatchStream | undefined;
   isCancelled = false;
 
   constructor(member: Member, call: Call) {
     this.member = member;
-    this.call = call;
     call.onCancel(() => {
       this.isCancelled = true;
       this.stream?.close();
@@ -106,7 +107,7 @@ class ElectionWatcher {
     readonly rangeEnd?: Uint8Array;
     readonly from: number;
   }): AsyncGenerator<WatcherEvent, void, undefined> {
-    const stream = this.member.watchable.openStream({ onResponses: () => this.wake(), memory: this.call.memory });
+    const stream = this.member.watchable.openStream({ onResponses: () => this.wake() });
     this.stream = stream;
     stream.watch({ key, startRevision: from, ...(rangeEnd !== undefined && { rangeEnd }) });
     try {
@@ -116,9 +117,7 @@ class ElectionWatcher {
             throw new RpcError("out-of-range", "etcdserver: mvcc: required revision has been compacted");
           if (response.type === "events") yield* response.events;
         }
-        stream.sent();
-        if (!stream.hasResponses) await supplyMemory(stream, this.call);
-        if (this.isCancelled || stream.hasResponses || stream.wantedBytes > 0) continue;
+        if (this.isCancelled || stream.hasResponses) continue;
         await new Promise<void>((resolve) => {
           this.wake = resolve;
         });

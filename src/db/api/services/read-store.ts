@@ -2,7 +2,7 @@
 // budget for clients.
 import type { Steps } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
-import type { MemoryMeter, Refused, StoreReader, WatchStream } from "../../mvcc/index.ts";
+import type { MemoryMeter, Refused, StoreReader } from "../../mvcc/index.ts";
 import type { Member } from "../member.ts";
 import type { Scheduler } from "../scheduler.ts";
 import { type Call, Encoded, type ReservedMemory } from "../service.ts";
@@ -73,13 +73,6 @@ function* withinMemory<Answer>(
   }
   memory.shrinkTo(meter.bytes);
   return step.value;
-}
-
-/** Reserves the memory that a watch stream waits for, if any. Call it when the stream's responses have been sent. */
-export async function supplyMemory(stream: WatchStream, { memory }: Pick<Call, "memory">): Promise<void> {
-  if (stream.wantedBytes === 0) return;
-  await memory?.waitFor(stream.wantedBytes).catch(() => undefined); // the call has ended, and so has the stream
-  stream.resume();
 }
 
 /**

@@ -1,4 +1,4 @@
-// Delays compaction for watchers that became unsynced only because a revision was very large.
+// Delays compaction for watchers that became unsynced only because a revision was very large, or memory was short.
 //
 // Problem: a revision with many events is not delivered immediately. All watchers, even those of other keys, become
 // unsynced and read it from the history in chunks. A compaction in the meantime would cancel them, although their
@@ -61,7 +61,7 @@ export class HistoryHold {
     for (const [watcher, delay] of this.holders) {
       if (oldestNeededBy(watcher) >= this.store.compactRevision) continue;
       delay.totalMs += elapsedMs;
-      if (!watcher.stream.writable) delay.stalledMs += elapsedMs;
+      if (watcher.stream.isStalled) delay.stalledMs += elapsedMs;
       if (delay.stalledMs >= STALLED_MS_MAX || delay.totalMs >= DELAY_MS_MAX) this.holders.delete(watcher);
     }
     this.advance();

@@ -65,6 +65,8 @@ interface Watchable {
   isSynced(watcher: Watcher): boolean;
   /** Schedules the catch-up of unsynced watchers, which may have been waiting for space in this stream's queue. */
   checkUnsynced(): void;
+  leavePass(watcher: Watcher): void;
+  rewind(watcher: Watcher, revision: number): void;
   countTaken(events: number): void;
   forget(stream: WatchStream): void;
 }
@@ -82,6 +84,8 @@ export class WatchStream {
   private takenBytes = 0;
   private readonly memory: StreamMemory | undefined;
   private shortage: Shortage | undefined;
+  /** "dropped" means paused, after the events were given up. */
+  private client: "reading" | "paused" | "dropped" = "reading";
   private nextId = 0;
   /** The bytes of revisions that are partly read (gathered-events.ts). */
   gatheredBytes = 0;
@@ -118,7 +122,39 @@ export class WatchStream {
 
   /** Whether the queue is below its size limit and doesn't wait for memory, and so accepts more events. */
   get writable(): boolean {
-    return this.queuedBytes < this.bytesMax && this.wantedBytes === 0;
+    return this.queuedBytes < this.bytesMax && this.wantedBytes === 0 && this.client !== "dropped";
+  }
+
+  /** Whether it is the client's fault that the stream accepts no events. */
+  get isStalled(): boolean {
+    return this.queuedBytes >= this.bytesMax || (!this.writable && this.client !== "reading");
+  }
+
+  /** Reports whether the owner is waiting for the client to read. */
+  setPaused(isPaused: boolean): void {
+    const wasDropped = this.client === "dropped";
+    this.client = isPaused ? "paused" : "reading";
+    if (wasDropped) this.watchable.checkUnsynced();
+  }
+
+  /**
+   * Frees all events while the client is paused, including `unsent` from the last `take`. The watchers read them from the
+   * history when it continues.
+   */
+  dropEvents(unsent: readonly WatchResponse[]): void {
+    const dropped = [...unsent, ...this.queue];
+    this.client = "dropped";
+    // A progress notification would overtake the events.
+    this.queue = dropped.filter(({ type }) => type === "compacted");
+    this.queuedBytes = 0;
+    this.shortage = undefined;
+    for (const response of dropped) {
+      const watcher = this._watchers.get(response.watchId);
+      if (response.type === "events" && watcher !== undefined)
+        this.watchable.rewind(watcher, response.events[0]?.kv.modRevision ?? response.revision);
+    }
+    for (const watcher of this._watchers.values()) this.watchable.leavePass(watcher);
+    this.sent();
   }
 
   /** If this isn't 0, the owner must send all responses, reserve this much memory, and call `resume`. */

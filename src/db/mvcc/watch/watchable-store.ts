@@ -219,7 +219,23 @@ export class WatchableStore {
     this.synced.delete(watcher);
     this.unsynced.delete(watcher);
     this.hold.delete(watcher);
+    this.leavePass(watcher);
+  }
+
+  /** Frees what a watcher has gathered. It reads that revision again later. */
+  leavePass(watcher: Watcher): void {
     if (this.unfinishedPass?.first === watcher) this.abandonPass();
+    if (this.unfinishedPass !== undefined) leave(this.unfinishedPass, watcher);
+  }
+
+  /** Makes a watcher read the history again from `revision` on, unless it is already before that. */
+  rewind(watcher: Watcher, revision: number): void {
+    // The position of a synced watcher is not kept up to date.
+    if (this.unsynced.has(watcher) && watcher.next <= revision) return;
+    watcher.next = revision;
+    this.hold.delete(watcher); // it protects only the later revisions
+    this.synced.delete(watcher);
+    this.unsynced.add(watcher);
   }
 
   /** Frees the events that the unfinished pass has gathered. */
@@ -353,6 +369,8 @@ export class WatchableStore {
       watcher.next = revision;
       if (bytes > stream.revisionBytesMax) this.endTooLarge(watcher, revision);
       else stream.waitForMemory(watcher, { revision, bytes });
+      const needsHold = this.unsynced.has(watcher) && !this.hold.has(watcher) && revision > this._store.compactRevision;
+      if (needsHold) this.hold.add(watcher);
     });
   }
 

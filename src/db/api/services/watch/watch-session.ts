@@ -24,7 +24,6 @@ import { TINY_REQUEST_BYTES, tooManyRequestsError } from "../../memory/index.ts"
 import { type ApiContext, OVERHEAD_BYTES } from "../../options.ts";
 import { type Call, PreparedSeries, type Responses } from "../../service.ts";
 import { type HeaderAt, headerOf } from "../headers.ts";
-import { supplyMemory } from "../read-store.ts";
 import { batchResponses, groupIntoSeries } from "./watch-batches.ts";
 import { type EventsMessage, eventsMessage, type WatchEncoder, type WatchId, watchIdOf } from "./watch-encoding.ts";
 
@@ -215,28 +214,48 @@ export class WatchSession {
     if (this.flushing) return;
     this.flushing = true;
     await undefined; // batches everything that arrives in this turn
-    const { responses, call } = this.options;
-    while (!this.closed && (this.stream.hasResponses || this.stream.wantedBytes > 0)) {
-      if (!responses.writable) await responses.drain();
+    const { responses } = this.options;
+    // It also waits for the client after the last response, so that later events cannot take the overdraft.
+    while (!this.closed && (this.stream.hasResponses || this.stream.wantedBytes > 0 || !responses.writable)) {
+      if (!responses.writable) await this.waitForClient([]);
       if (this.closed) break;
-      await (this.stream.hasResponses ? this.sendQueued() : supplyMemory(this.stream, call));
+      await (this.stream.hasResponses ? this.sendQueued() : this.waitForMemory());
     }
     this.flushing = false;
   }
 
+  private async waitForMemory(): Promise<void> {
+    if (this.stream.wantedBytes === 0) return;
+    await this.options.call.memory?.waitFor(this.stream.wantedBytes).catch(() => undefined); // the call has ended
+    this.stream.resume();
+  }
+
   /** A function of its own, because a suspended one would keep the events after their memory was returned. */
   private async sendQueued(): Promise<void> {
-    const { responses, encoder, host } = this.options;
-    for (const next of groupIntoSeries(batchResponses(this.stream.take()))) {
-      if (!responses.writable) await responses.drain();
-      if (!("type" in next)) {
-        if (next.some(({ events }) => events.length > EVENTS_AT_ONCE))
-          await host.scheduler.runTimeSliced(encoder.encodeAhead(next));
-        this.sendEvents(next);
-      } else if (next.type === "events") await this.sendLargeRevision(next);
-      else this.sendNotice(next);
+    const unsent = groupIntoSeries(batchResponses(this.stream.take())).toReversed();
+    while (unsent.length > 0) {
+      const sending = this.options.responses.writable ? this.send(unsent.pop() ?? []) : this.waitForClient(unsent);
+      if (sending !== undefined) await sending;
+      if (this.closed) return;
     }
     this.stream.sent();
+  }
+
+  /** Meanwhile other calls may take the memory of the events. `unsent`, in reverse order, is then emptied. */
+  private async waitForClient(unsent: (readonly EventsResponse[] | WatchResponse)[]): Promise<void> {
+    const { responses, call } = this.options;
+    this.stream.setPaused(true);
+    call.memory?.useAsCache(() => this.stream.dropEvents(unsent.splice(0).reverse().flat()));
+    await responses.drain();
+    call.memory?.useAsCache(undefined);
+    this.stream.setPaused(false);
+  }
+
+  private send(next: readonly EventsResponse[] | WatchResponse): Promise<void> | void {
+    if ("type" in next) return next.type === "events" ? this.sendLargeRevision(next) : this.sendNotice(next);
+    if (!next.some(({ events }) => events.length > EVENTS_AT_ONCE)) return this.sendEvents(next);
+    const { encoder, host } = this.options;
+    return Promise.resolve(host.scheduler.runTimeSliced(encoder.encodeAhead(next))).then(() => this.sendEvents(next));
   }
 
   private sendNotice(response: Exclude<WatchResponse, EventsResponse>): void {
