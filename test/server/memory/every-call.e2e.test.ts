@@ -4,7 +4,9 @@
 //
 //     node --test --test-name-pattern='^256 MiB: KV.Txn, read-only$' test/server/memory/every-call.e2e.test.ts
 import assert from "node:assert/strict";
-import { after, test } from "node:test";
+import { execFileSync } from "node:child_process";
+import path from "node:path";
+import { after, before, test } from "node:test";
 import { GATEWAY_PATHS } from "../../../src/db/api/gateway/gateway-paths.ts";
 import { METHODS } from "../../../src/db/api/index.ts";
 import { buildSiteIfStale } from "../../../src/platform/package/site/index.ts";
@@ -21,13 +23,20 @@ const skip = skipWithoutCgroups();
 /** The member that the previous row left for the next. */
 let current: { readonly limitBytes: number; readonly member: LimitedMember } | undefined;
 
+// Users run the bundle. A member that runs from the sources needs 35 MiB more, to strip their types.
+before(() => void execFileSync("npm", ["run", "-s", "setup"], { cwd: path.join(import.meta.dirname, "../../..") }));
 after(discardMember);
 
 test("the table has a row for every RPC and HTTP route", () => {
   const covered = new Set(ROWS.map((row) => (row.transport === "GET" ? row.name.slice("GET ".length) : row.path)));
-  const served = [...METHODS.map(({ path }) => path), ...GATEWAY_PATHS.keys(), ...ENDPOINT_PATHS, ...UI_DATA_PATHS];
+  const served = [
+    ...METHODS.map((method) => method.path),
+    ...GATEWAY_PATHS.keys(),
+    ...ENDPOINT_PATHS,
+    ...UI_DATA_PATHS,
+  ];
   assert.deepEqual(
-    served.filter((path) => !covered.has(path)),
+    served.filter((route) => !covered.has(route)),
     [],
   );
   assert.equal(new Set(ROWS.map(({ name }) => name)).size, ROWS.length, "two rows have the same name");
