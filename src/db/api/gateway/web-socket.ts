@@ -74,19 +74,22 @@ function limitIncompleteMessages(
 ): void {
   let heldBytes = 0;
   const reject = (): void => {
-    // `ws` would go on collecting the message. A reset instead of a close could discard the error.
+    // The rest is read and dropped, because a reset could discard the error.
     socket.removeAllListeners("data").on("data", checkGarbage);
     webSocket.send(JSON.stringify(streamErrorBody(tooManyRequestsError())));
     webSocket.close(TRY_AGAIN_LATER);
     socket.end();
   };
-  // This runs before the listener of `ws`, which reports the end of a message.
-  socket.prependListener("data", ({ length }: Buffer) => {
+  // `ws` gets only the bytes that were admitted.
+  const receivers = socket.listeners("data");
+  socket.removeAllListeners("data").on("data", (bytes: Buffer) => {
+    const { length } = bytes;
     checkGarbage();
     if (length <= TINY_REQUEST_BYTES && heldBytes === 0) memory.countRequest(length);
     else if (!memory.admitRequest(length)) return reject();
     heldBytes += length;
     memory.awaitData(() => webSocket.terminate());
+    for (const receive of receivers) receive.call(socket, bytes);
   });
   for (const complete of ["message", "ping", "pong"]) {
     webSocket.on(complete, () => {

@@ -128,7 +128,7 @@ export class ClientMemory implements Ledger {
   /** Whether there is room for `bytes` more of the response to a write. Many of them together may use an overdraft. */
   hasRoomForWrite(bytes: number): boolean {
     const { sharedBytes, responseBytesMax } = this.limits;
-    return this.responseBytes + (this.overdraft?.reservedBytes ?? 0) + bytes <= sharedBytes + responseBytesMax;
+    return this.bytes + (this.overdraft?.reservedBytes ?? 0) + bytes <= sharedBytes + responseBytesMax;
   }
 
   /** Takes back the memory of caches. Never call this while the store is notifying watchers. */
