@@ -74,3 +74,36 @@ test(`watchers receive the same events however little memory they get (${replay}
   });
   await fc.assert(property, { seed, numRuns: Number(process.env["KEELSON_CASES"] ?? 150) });
 });
+
+/** A watcher with `prevKv` whose client has not read two puts. */
+function paused() {
+  const watchable = new WatchableStore(new Store(new MemoryEngine()));
+  const key = Buffer.from("k");
+  const stream = watchable.openStream();
+  watchable.apply({ type: "put", request: { key, value: Buffer.from("0") } });
+  stream.watch({ key, prevKv: true });
+  for (const value of ["1", "2"]) watchable.apply({ type: "put", request: { key, value: Buffer.from(value) } });
+  const compact = () => watchable.apply({ type: "compact", revision: watchable.store.revision });
+  const previousValues = (): string[] => {
+    stream.setPaused(false);
+    while (!watchable.syncWatchers(10));
+    const events = stream.take().flatMap((response) => (response.type === "events" ? response.events : []));
+    return events.map(({ prevKv }) => Buffer.from(prevKv?.value ?? []).toString());
+  };
+  return { stream, key, compact, previousValues };
+}
+
+test("a compaction before or after a paused client's events are dropped loses none of them", () => {
+  const [before, after] = [paused(), paused()];
+  before.compact();
+  assert.deepEqual([before.stream.dropEvents([]), after.stream.dropEvents([])], [false, true]);
+  after.compact();
+  for (const { previousValues } of [before, after]) assert.deepEqual(previousValues(), ["0", "1"]);
+});
+
+test("a queued progress notification does not claim the past events of a later watcher", () => {
+  const { stream, key } = paused();
+  assert.ok(stream.progress());
+  stream.watch({ key, startRevision: 1 });
+  assert.ok(stream.take().every(({ type }) => type === "events"));
+});

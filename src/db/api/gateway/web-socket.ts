@@ -82,7 +82,7 @@ function limitIncompleteMessages(
   };
   // `ws` gets only the bytes that were admitted.
   const receivers = socket.listeners("data");
-  socket.removeAllListeners("data").on("data", (bytes: Buffer) => {
+  socket.removeAllListeners("data").on("data", (bytes) => {
     const { length } = bytes;
     checkGarbage();
     if (length <= TINY_REQUEST_BYTES && heldBytes === 0) memory.countRequest(length);

@@ -120,7 +120,8 @@ export class CallMemory implements ReservedMemory {
   async waitFor(bytes: number): Promise<void> {
     this.shrinkTo(0);
     if (this.isClosed) throw cancelledError();
-    if (!this.memory.hasShare(this.account, bytes)) this.memory.dropCaches();
+    if (this.reserve(bytes)) return;
+    this.memory.dropCaches();
     if (this.reserve(bytes)) return;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const leave = (): void => {

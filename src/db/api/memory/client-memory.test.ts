@@ -109,8 +109,9 @@ test("the events for a paused client never get the overdraft, and give way to ot
   const paused = call();
   paused.useAsCache(() => paused.shrinkTo(0));
   assert.deepEqual([paused.reserve(50 * MB), paused.reserve(51 * MB)], [true, false]);
+  assert.ok(call().reserve(900 * MB));
   await call().waitFor(40 * MB);
-  assert.deepEqual([paused.reservedBytes, memory.overdraft], [0, undefined]);
+  assert.deepEqual([paused.reservedBytes, memory.total.reserved], [0, 40 * MB]);
 });
 
 test("a call that works with the overdraft is not mistaken for a stalled client", () => {

@@ -47,7 +47,7 @@ export class HistoryHold {
 
   /** Keeps the history from the watcher's position on, which must be above the compaction revision. */
   add(watcher: Watcher): void {
-    this.holders.set(watcher, { totalMs: 0, stalledMs: 0 });
+    if (!this.holders.has(watcher)) this.holders.set(watcher, { totalMs: 0, stalledMs: 0 });
     this.read.at = Math.min(this.read.at, oldestNeededBy(watcher));
     this.store.holdHistory(this.read);
   }

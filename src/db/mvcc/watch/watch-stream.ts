@@ -4,6 +4,7 @@
 import { type KeyInterval, keyInterval } from "../key-index.ts";
 import {
   type EventsEncoder,
+  type EventsResponse,
   type WatchCreated,
   type WatchRequest,
   type WatchResponse,
@@ -59,7 +60,7 @@ export interface StreamOptions {
 
 /** What a stream needs of WatchableStore. */
 interface Watchable {
-  readonly store: { readonly revision: number };
+  readonly store: { readonly revision: number; readonly compactRevision: number };
   add(watcher: Watcher): void;
   remove(watcher: Watcher): void;
   isSynced(watcher: Watcher): boolean;
@@ -122,7 +123,11 @@ export class WatchStream {
 
   /** Whether the queue is below its size limit and doesn't wait for memory, and so accepts more events. */
   get writable(): boolean {
-    return this.queuedBytes < this.bytesMax && this.wantedBytes === 0 && this.client !== "dropped";
+    return this.queuedBytes < this.bytesMax && !this.lacksMemory;
+  }
+
+  get lacksMemory(): boolean {
+    return this.wantedBytes > 0 || this.client === "dropped";
   }
 
   /** Whether it is the client's fault that the stream accepts no events. */
@@ -139,10 +144,15 @@ export class WatchStream {
 
   /**
    * Frees all events while the client is paused, including `unsent` from the last `take`. The watchers read them from the
-   * history when it continues.
+   * history when it continues. Returns false, and keeps the events, if a compaction has made that impossible.
    */
-  dropEvents(unsent: readonly WatchResponse[]): void {
+  dropEvents(unsent: readonly WatchResponse[]): boolean {
     const dropped = [...unsent, ...this.queue];
+    const { compactRevision } = this.watchable.store;
+    if (dropped.some((response) => response.type === "events" && firstRevisionOf(response) <= compactRevision)) {
+      this.freeUnusedMemory();
+      return false;
+    }
     this.client = "dropped";
     // A progress notification would overtake the events.
     this.queue = dropped.filter(({ type }) => type === "compacted");
@@ -151,10 +161,11 @@ export class WatchStream {
     for (const response of dropped) {
       const watcher = this._watchers.get(response.watchId);
       if (response.type === "events" && watcher !== undefined)
-        this.watchable.rewind(watcher, response.events[0]?.kv.modRevision ?? response.revision);
+        this.watchable.rewind(watcher, firstRevisionOf(response));
     }
     for (const watcher of this._watchers.values()) this.watchable.leavePass(watcher);
     this.sent();
+    return true;
   }
 
   /** If this isn't 0, the owner must send all responses, reserve this much memory, and call `resume`. */
@@ -228,6 +239,7 @@ export class WatchStream {
     };
     this._watchers.set(id, watcher);
     this.watchable.add(watcher);
+    if (watcher.next <= revision) this.queue = this.queue.filter((response) => !isProgressOfAll(response));
     return { watchId: id, revision };
   }
 
@@ -302,4 +314,13 @@ export class WatchStream {
     const watcher = this._watchers.get(watchId);
     return watcher === undefined ? [] : [watcher];
   }
+}
+
+/** Such a notification must not be sent after a watcher of earlier revisions was created, because it would claim them. */
+export function isProgressOfAll({ type, watchId }: WatchResponse): boolean {
+  return type === "progress" && watchId === ALL_WATCHERS;
+}
+
+function firstRevisionOf({ events, revision }: EventsResponse): number {
+  return events[0]?.kv.modRevision ?? revision;
 }

@@ -228,12 +228,12 @@ export class WatchableStore {
     if (this.unfinishedPass !== undefined) leave(this.unfinishedPass, watcher);
   }
 
-  /** Makes a watcher read the history again from `revision` on, unless it is already before that. */
+  /** Makes a watcher read the history again from `revision` on, which must be above the compaction revision. */
   rewind(watcher: Watcher, revision: number): void {
     // The position of a synced watcher is not kept up to date.
     if (this.unsynced.has(watcher) && watcher.next <= revision) return;
     watcher.next = revision;
-    this.hold.delete(watcher); // it protects only the later revisions
+    this.hold.add(watcher);
     this.synced.delete(watcher);
     this.unsynced.add(watcher);
   }
@@ -268,7 +268,7 @@ export class WatchableStore {
       watcher.next = revision;
       this.synced.delete(watcher);
       this.unsynced.add(watcher);
-      if (watcher.stream.wantedBytes > 0) this.hold.add(watcher); // its client may well have kept up
+      if (watcher.stream.lacksMemory) this.hold.add(watcher); // its client may well have kept up
     });
     for (const watcher of oversized) this.endTooLarge(watcher, revision);
   }
@@ -369,7 +369,7 @@ export class WatchableStore {
       watcher.next = revision;
       if (bytes > stream.revisionBytesMax) this.endTooLarge(watcher, revision);
       else stream.waitForMemory(watcher, { revision, bytes });
-      const needsHold = this.unsynced.has(watcher) && !this.hold.has(watcher) && revision > this._store.compactRevision;
+      const needsHold = this.unsynced.has(watcher) && revision > this._store.compactRevision;
       if (needsHold) this.hold.add(watcher);
     });
   }

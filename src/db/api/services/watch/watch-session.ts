@@ -12,6 +12,7 @@ import {
   ALL_WATCHERS,
   type EventsResponse,
   fragmentResponse,
+  isProgressOfAll,
   type WatchCreated,
   type WatchResponse,
   type WatchStream,
@@ -68,6 +69,8 @@ export class WatchSession {
   private readonly stream: WatchStream;
   private readonly byStoreId = new Map<number, WatcherState>();
   private readonly storeIds = new Map<bigint, number>();
+  /** The responses that were taken from the stream and not sent yet, in reverse order. */
+  private unsent: (readonly EventsResponse[] | WatchResponse)[] = [];
   private nextId = 0n;
   private flushing = false;
   private closed = false;
@@ -123,6 +126,8 @@ export class WatchSession {
       return this.refuse(tooManyRequestsError().message);
     }
     const id = watchId !== 0n ? watchId : this.allocateWatchId();
+    if (startRevision > 0n && startRevision <= created.revision)
+      this.unsent = this.unsent.filter((next) => !("type" in next && isProgressOfAll(next)));
     const { fragment, progressNotify } = request;
     this.byStoreId.set(created.watchId, {
       id: watchIdOf(id),
@@ -217,7 +222,7 @@ export class WatchSession {
     const { responses } = this.options;
     // It also waits for the client after the last response, so that later events cannot take the overdraft.
     while (!this.closed && (this.stream.hasResponses || this.stream.wantedBytes > 0 || !responses.writable)) {
-      if (!responses.writable) await this.waitForClient([]);
+      if (!responses.writable) await this.waitForClient();
       if (this.closed) break;
       await (this.stream.hasResponses ? this.sendQueued() : this.waitForMemory());
     }
@@ -230,22 +235,23 @@ export class WatchSession {
     this.stream.resume();
   }
 
-  /** A function of its own, because a suspended one would keep the events after their memory was returned. */
   private async sendQueued(): Promise<void> {
-    const unsent = groupIntoSeries(batchResponses(this.stream.take())).toReversed();
-    while (unsent.length > 0) {
-      const sending = this.options.responses.writable ? this.send(unsent.pop() ?? []) : this.waitForClient(unsent);
+    this.unsent = groupIntoSeries(batchResponses(this.stream.take())).toReversed();
+    while (this.unsent.length > 0) {
+      const sending = this.options.responses.writable ? this.send(this.unsent.pop() ?? []) : this.waitForClient();
       if (sending !== undefined) await sending;
       if (this.closed) return;
     }
     this.stream.sent();
   }
 
-  /** Meanwhile other calls may take the memory of the events. `unsent`, in reverse order, is then emptied. */
-  private async waitForClient(unsent: (readonly EventsResponse[] | WatchResponse)[]): Promise<void> {
+  /** Meanwhile other calls may take the memory of the events. */
+  private async waitForClient(): Promise<void> {
     const { responses, call } = this.options;
     this.stream.setPaused(true);
-    call.memory?.useAsCache(() => this.stream.dropEvents(unsent.splice(0).reverse().flat()));
+    call.memory?.useAsCache(() => {
+      if (this.stream.dropEvents(this.unsent.toReversed().flat())) this.unsent = [];
+    });
     await responses.drain();
     call.memory?.useAsCache(undefined);
     this.stream.setPaused(false);
