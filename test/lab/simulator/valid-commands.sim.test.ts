@@ -61,6 +61,8 @@ const extremeTxn = fc
     return { ...request, success: [...request.success, { type: "range", request: { ...range, ...numbers } }] };
   });
 
+const history = fc.record({ id: memberId, beganAtMs: fc.nat(), compactsByDefault: fc.boolean() });
+
 const extremeCommand = unionOf<MemberCommand>({
   put: { request: fc.record({ key: fc.constantFrom(...KEYS), value: key, lease: leaseId }) },
   "delete-range": { request: fc.record({ key: fc.constantFrom(...KEYS), rangeEnd: key, prevKv: fc.boolean() }) },
@@ -90,10 +92,7 @@ const extremeCommand = unionOf<MemberCommand>({
   "member-publish": { id: memberId, name: text, clientUrls: texts },
   bootstrap: { members: fc.tuple(fc.record({ id: memberId, name: text, peerUrls: texts, clientUrls: texts })) },
   "cluster-version": { version: fc.nat(NEWEST_VERSION) },
-  "begin-history": {
-    history: fc.record({ id: memberId, beganAtMs: fc.nat(), compactsByDefault: fc.boolean() }),
-    revision: fc.option(fc.nat(), { nil: undefined }),
-  },
+  "begin-history": { history },
   alarm: {
     action: fc.constantFrom("activate", "deactivate"),
     alarm: fc.record({ memberId, type: fc.constantFrom("nospace", "corrupt") }),
@@ -109,6 +108,14 @@ const signedCommand = fc
   )
   .map(([command, by]): MemberCommand => ({ ...command, by }));
 
+/** The cluster's ledger requires consecutive revisions before each compaction, so a raise comes last. */
+const commandSequence = fc
+  .tuple(fc.array(signedCommand, { minLength: 1, maxLength: 80, size: "max" }), history, fc.nat())
+  .map(([commands, begun, revision]): MemberCommand[] => [
+    ...commands,
+    { type: "begin-history", history: begun, revision, by: "cluster" },
+  ]);
+
 /** Creates the root user, so that a generated `enable` command can succeed. */
 const ROOT: readonly AuthChange[] = [
   { type: "user-add", user: "root", passwordHash: undefined },
@@ -123,7 +130,7 @@ function restartAll(cluster: Cluster): void {
 }
 
 test(`every valid command applies identically on all members, in any state (${replay})`, async () => {
-  const property = fc.property(fc.array(signedCommand, { minLength: 1, maxLength: 80, size: "max" }), (commands) => {
+  const property = fc.property(commandSequence, (commands) => {
     const cluster = started();
     const follower = followerOf(cluster);
     for (const each of ROOT) cluster.propose(follower, { type: "auth", change: each });
