@@ -9,6 +9,8 @@ import type { MemoryAccount } from "./memory-account.ts";
 /** A request of this size, such as a lease renewal or a health check, is never rejected for lack of memory. */
 export const TINY_REQUEST_BYTES = 1024;
 
+/** Reserved ahead if there is room, so that a stream with a thousand watchers doesn't ask for each of their events. */
+const AHEAD_BYTES = 4096;
 /** The approximate memory of a decoded field. */
 const FIELD_BYTES = 100;
 
@@ -93,6 +95,7 @@ export class CallMemory implements ReservedMemory {
     if (memory.overdraft === this) account.stalledMs = 0; // the member is working, not waiting for the client
     if (bytes <= this.reservedBytes) return true;
     if (this.isClosed || account.isClosed) return false;
+    if (memory.hasShare(account, bytes + AHEAD_BYTES - this.reservedBytes)) return this.resize(bytes + AHEAD_BYTES);
     if (memory.overdraft === this || memory.hasShare(account, bytes - this.reservedBytes)) return this.resize(bytes);
     return (
       memory.waiters.size === 0 && !memory.caches.has(this) && memory.offersOverdraft(account) && this.overdraw(bytes)

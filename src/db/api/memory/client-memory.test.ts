@@ -111,7 +111,7 @@ test("the events for a paused client never get the overdraft, and give way to ot
   assert.deepEqual([paused.reserve(50 * MB), paused.reserve(51 * MB)], [true, false]);
   assert.ok(call().reserve(900 * MB));
   await call().waitFor(40 * MB);
-  assert.deepEqual([paused.reservedBytes, memory.total.reserved], [0, 40 * MB]);
+  assert.deepEqual([paused.reservedBytes, Math.round(memory.total.reserved / MB)], [0, 40]);
 });
 
 test("a call that works with the overdraft is not mistaken for a stalled client", () => {
