@@ -227,7 +227,7 @@ export class Caller {
   }
 
   #fail(code: number, text: string): void {
-    const isIndefinite = code === DEADLINE_EXCEEDED || code === INTERNAL || text.includes("request timed out");
+    const isIndefinite = code === DEADLINE_EXCEEDED || code === INTERNAL;
     this.outcome ??= { kind: isIndefinite ? "indefinite" : "error", text };
   }
 

@@ -18,6 +18,7 @@ import { MIB, runRow } from "./run-row.ts";
 import { ROWS } from "./table.ts";
 
 const LIMITS = { "256 MiB": 256 * MIB, "1 GiB": 1024 * MIB };
+const REUSED_SHARE_MAX = 0.6;
 const skip = skipWithoutCgroups();
 
 /** The member that the previous row left for the next. */
@@ -58,7 +59,9 @@ for (const [limit, limitBytes] of Object.entries(LIMITS)) {
 }
 
 async function memberWith(limitBytes: number): Promise<LimitedMember> {
-  if (current?.limitBytes !== limitBytes) await discardMember();
+  // The allocator keeps much of the memory that earlier rows have used, and they are not meant to add up.
+  const isWorn = current !== undefined && current.member.peak.reset() > REUSED_SHARE_MAX * limitBytes;
+  if (current?.limitBytes !== limitBytes || isWorn) await discardMember();
   current ??= { limitBytes, member: await LimitedMember.start(limitBytes) };
   return current.member;
 }

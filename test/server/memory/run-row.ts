@@ -129,6 +129,9 @@ class Run {
     const kinds = new Set(this.#callers.map(({ outcome }) => outcome?.kind));
     assert.ok(!kinds.has("indefinite"), `callers got neither a response nor a definite error: ${this.summary()}`);
     assert.ok(this.#isServed(), `no caller got the expected result: ${this.summary()}`);
+    // A thousand of the largest requests are gigabytes, and reading them can take longer than a write may wait.
+    const hasTimeout = this.#callers.some(({ outcome }) => outcome?.text.includes("request timed out"));
+    if (this.#row.expect === "all outcomes") assert.ok(!hasTimeout, `writes timed out: ${this.summary()}`);
     if (this.#row.expect === "all responses") assert.ok(!kinds.has("error"), `calls failed: ${this.summary()}`);
   }
 
