@@ -169,7 +169,7 @@ const RPC_ROWS: readonly Row[] = [
     userChangePassword: [{ request: { name: LARGE_TEXT, password: "secret" }, expect: NOT_FOUND, destructive }],
     userGrantRole: [{ request: { user: LARGE_TEXT, role: "role" }, expect: NOT_FOUND }],
     userRevokeRole: [{ request: { name: LARGE_TEXT, role: "role" }, expect: NOT_FOUND }],
-    roleAdd: [{ request: { name: LARGE_TEXT }, destructive }],
+    roleAdd: [{ request: { name: LARGE_TEXT }, expect: /already exists/, destructive }],
     roleGet: [{ needs: [accounts], request: { role: ACCOUNT } }],
     roleList: [{ needs: [accounts], request: {} }],
     roleDelete: [{ request: { role: LARGE_TEXT }, expect: NOT_FOUND }],
