@@ -4,7 +4,7 @@
 // A principal is the sender of a command: the cluster itself, or a user. It includes `since`, the auth revision at
 // which the user's credentials last changed, so that commands sent with older credentials can be rejected.
 import { assert } from "../../base/index.ts";
-import { keyInterval, type Store } from "../mvcc/index.ts";
+import { compareBytes, keyInterval, type Store } from "../mvcc/index.ts";
 import { type Access, accessesOf } from "./accesses.ts";
 import {
   type AuthChange,
@@ -292,15 +292,8 @@ function withoutRole(user: User, role: string): User {
   return user.roles.includes(role) ? { ...user, roles: user.roles.filter((held) => held !== role) } : user;
 }
 
-const byKey = (a: KeyPermission, b: KeyPermission): number => {
-  const one = keyInterval(a.key, a.rangeEnd).from;
-  const other = keyInterval(b.key, b.rangeEnd).from;
-  if (one === other) return 0;
-  return one < other ? -1 : 1;
-};
+const byKey = (a: KeyPermission, b: KeyPermission): number => compareBytes(a.key, b.key);
 
 function isSameRange(one: KeyPermission, other: KeyPermission): boolean {
-  const a = keyInterval(one.key, one.rangeEnd);
-  const b = keyInterval(other.key, other.rangeEnd);
-  return a.from === b.from && a.to === b.to;
+  return byKey(one, other) === 0 && compareBytes(one.rangeEnd, other.rangeEnd) === 0;
 }
