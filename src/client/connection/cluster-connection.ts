@@ -36,7 +36,7 @@ import { type CallOptions, Connection } from "./connection.ts";
 import { type ClientOptions, type ConnectionOptions, connectionOptionsOf, msOf } from "./connection-options.ts";
 import { isSameTarget, type MemberLink } from "./dial.ts";
 import { FeatureSupport } from "./feature-support.ts";
-import { KeyLeaseSupport } from "./key-lease-support.ts";
+import { KeyLeaseSupport } from "./lease-ids.ts";
 import { dialerNetwork, type Network, tcpNetwork } from "./network.ts";
 import { PAGE_SIZES, type PageSizes } from "./page-sizes.ts";
 import { PickFirst } from "./pick-first.ts";
