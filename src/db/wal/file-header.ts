@@ -25,6 +25,8 @@ export interface FileHeader {
   readonly firstSequence: number;
   /** Segments only: the checksum of the previous segment's last record, which links the two segments (record.ts). */
   readonly chain: number;
+  /** Segments only: the file was an earlier segment, whose bytes follow the last record instead of zeros. */
+  readonly isRecycled?: boolean;
 }
 
 export const FILE_HEADER_BYTES = 64;
@@ -46,6 +48,7 @@ export function encodeFileHeader(header: FileHeader): Uint8Array {
   setUint64(view, 32, header.number);
   setUint64(view, 40, header.firstSequence);
   view.setUint32(48, header.chain, true);
+  view.setUint8(52, header.isRecycled ? 1 : 0);
   view.setUint32(CRC_AT, crc32c(bytes, { to: CRC_AT }), true);
   return bytes;
 }
@@ -92,6 +95,7 @@ export function readFileHeader(
     number: uint64(view, 32),
     firstSequence: uint64(view, 40),
     chain: view.getUint32(48, true),
+    isRecycled: view.getUint8(52) === 1,
   };
 }
 

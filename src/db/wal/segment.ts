@@ -4,7 +4,7 @@ import { hex, isZero } from "./bytes.ts";
 import { CorruptionError } from "./errors.ts";
 import { encodeFileHeader, type FileHeader, type Identity, readFileHeader, saltOf } from "./file-header.ts";
 import type { Item } from "./items.ts";
-import { decodeRecord, encodeRecord, findLaterRecord, SECTOR_BYTES } from "./record.ts";
+import { decodeRecord, encodeRecord, findLaterRecord, recordBytesAt, SECTOR_BYTES } from "./record.ts";
 
 export function segmentName(number: number): string {
   return `${hex(number, 16)}.wal`;
@@ -113,7 +113,7 @@ export function decodeSegment(segment: OpenSegment): DecodedSegment {
  * CorruptionError if the unreadable record had been synced, as shown by a later record or by `syncedSequence`
  * (synced-mark.ts).
  */
-export function tornTail({ file, bytes }: OpenSegment, end: SegmentEnd, syncedSequence: number): number {
+export function tornTail({ file, bytes, header }: OpenSegment, end: SegmentEnd, syncedSequence: number): number {
   const damaged = `record ${end.sequence} at byte ${end.at} is damaged or missing`;
   if (end.sequence <= syncedSequence) {
     throw new CorruptionError(file, `${damaged}, but everything up to record ${syncedSequence} was synced`);
@@ -122,6 +122,9 @@ export function tornTail({ file, bytes }: OpenSegment, end: SegmentEnd, syncedSe
   const later = findLaterRecord(bytes, { from: end.at, sequence: end.sequence, salt: end.salt });
   if (later !== undefined)
     throw new CorruptionError(file, `${damaged}, but it was synced before the one at byte ${later}`);
+  // Old records fail the checksum under this file's salt. A torn write whose header was lost looks the same, and is as
+  // harmless, because nothing can read it as a record.
+  if (header.isRecycled) return recordBytesAt(bytes, end.at, end.salt);
   // The file was preallocated with zeros, so the torn write ends with the last nonzero byte.
   let tornEnd = bytes.length;
   while (bytes[tornEnd - 1] === 0) tornEnd--;

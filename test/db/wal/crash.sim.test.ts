@@ -12,11 +12,12 @@ const SEED = process.env["KEELSON_SEED"] ?? "crash-1";
 const REPLAY = `replay: KEELSON_SEED=${SEED} npm test -- wal/crash`;
 
 test("the WAL loses no acknowledged write in a crash between any two disk operations", () => {
-  const counts = { boundaries: 0, crashes: 0, torn: 0, snapshots: 0, again: 0 };
+  const counts = { boundaries: 0, crashes: 0, torn: 0, snapshots: 0, again: 0, recycled: 0 };
   const walRun = new WalRun(new CrashDisk(), {
     prng: new Prng(`${SEED}/life`),
     atBoundary: (walRun, next) => {
       counts.boundaries++;
+      if (next?.type === "rename" && next.from.endsWith(".wal")) counts.recycled++;
       for (const kind of CRASH_CLASSES) {
         const prng = new Prng(`${SEED}/${counts.boundaries}/${kind}`);
         const recovered = crashAndCheck(walRun, { kind, prng, next });
@@ -36,6 +37,7 @@ test("the WAL loses no acknowledged write in a crash between any two disk operat
     walRun.open();
   }
   assert(counts.boundaries > 500, `only ${counts.boundaries} boundaries`);
+  assert(counts.recycled > 0, "no segment was recycled");
   assert(counts.torn > 100 && counts.snapshots > 1000 && counts.again > 1000, JSON.stringify(counts));
 });
 

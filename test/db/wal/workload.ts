@@ -41,12 +41,12 @@ export function lastIndexOf({ entries, snapshot }: LogModel): number {
 export type Step =
   | { readonly type: "batch"; readonly batch: Batch }
   | { readonly type: "snapshot" }
-  | { readonly type: "background"; readonly isMarkDue: boolean };
+  | { readonly type: "background"; readonly isMarkDue: boolean; readonly recycles: boolean };
 
 /** Generates a random step that is valid for a Raft node in this state. */
 export function randomStep(model: LogModel, prng: Prng): Step {
   const kind = prng.integer({ from: 0, to: 99 });
-  if (kind < 25) return { type: "background", isMarkDue: prng.chance(0.5) };
+  if (kind < 25) return { type: "background", isMarkDue: prng.chance(0.5), recycles: kind >= 3 };
   if (kind < 33 && (model.hardState?.commitIndex ?? 0) > (model.snapshot?.lastIncludedIndex ?? 0))
     return { type: "snapshot" };
   if (kind < 36) return { type: "batch", batch: randomInstall(model, prng) };

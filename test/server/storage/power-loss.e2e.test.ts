@@ -1,5 +1,7 @@
 // Power losses that discard every write that a real member has not synced.
 import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import path from "node:path";
 import { test } from "node:test";
 import { readTrimmedIndex } from "../../support/cluster/raft-log.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -42,6 +44,27 @@ for (const [moment, reach] of Object.entries(MOMENTS))
     await member.restart();
     await member.assertNothingLost();
   });
+
+test("a power loss in a recycled log segment loses no acknowledged write", { skip }, async () => {
+  await using volume = await PrivateVolume.create(2048);
+  await using member = await CheckedMember.start({ volume, flags: [`--max-log-bytes=${32 * MIB}`] });
+  const { wal } = member.layout;
+  const isRecycled = () => {
+    const segments = readdirSync(wal).filter((name) => name.endsWith(".wal"));
+    return readFileSync(path.join(wal, segments.sort().at(-1) ?? ""))[52] === 1;
+  };
+  for (let rounds = 0; !isRecycled(); rounds++) {
+    assert(rounds < 30, "no segment was recycled");
+    await member.write(8 * MIB, { valueBytes: 500_000 });
+  }
+  const writing = assert.rejects(member.write(64 * MIB));
+  await member.put(4000);
+  await member.process.kill();
+  await writing;
+  volume.losePower();
+  await member.restart();
+  await member.assertNothingLost();
+});
 
 const RESTARTS = [
   { disk: "has free space", leftBytes: 64 * MIB, isReadOnly: false },
