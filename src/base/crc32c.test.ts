@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { crc32c } from "./crc32c.ts";
+import zlib from "node:zlib";
+import { crc32c, type NativeCrc32c, useNativeCrc32c } from "./crc32c.ts";
 import { Prng } from "./prng.ts";
 
 function bitByBit(bytes: Uint8Array): number {
@@ -28,4 +29,19 @@ test("crc32c matches a bitwise implementation for whole arrays of various length
     const bytes = Uint8Array.from({ length }, () => prng.uint32());
     assert.equal(crc32c(bytes), bitByBit(bytes), `${length} bytes`);
   }
+});
+
+const nodeCrc32c: NativeCrc32c = Reflect.get(zlib, "crc32c");
+
+test("Node's native CRC-32C gives the same checksums", { skip: !nodeCrc32c && "Node has none" }, (t) => {
+  const prng = new Prng("crc32c");
+  const bytes = Uint8Array.from({ length: 5000 }, () => prng.uint32()).subarray(3);
+  const ranges = Array.from({ length: 200 }, (_, at) => ({ before: prng.uint32(), from: at % 3, to: 2 + 25 * at }));
+  const checksums = () => [crc32c(bytes), ...ranges.map((range) => crc32c(bytes, range))];
+  const expected = checksums();
+  const native = t.mock.fn(nodeCrc32c);
+  useNativeCrc32c(native);
+  t.after(() => useNativeCrc32c(undefined));
+  assert.deepEqual(checksums(), expected);
+  assert(native.mock.callCount() > 190);
 });

@@ -1,7 +1,6 @@
 // The framing of peer connections: the body's length (4 bytes), a CRC-32 of the length and the body (4), and the body.
 //
-// Files use CRC-32C, but frames use CRC-32: Node computes it natively, ten times as fast as JavaScript computes the
-// other.
+// Files use CRC-32C, but frames use CRC-32, which every version of Node computes natively.
 import { crc32 } from "node:zlib";
 import { ByteWriter, viewOf } from "../../../base/index.ts";
 
