@@ -162,10 +162,11 @@ export class Lessor {
     return this.leaseByKey.get(key) ?? 0n;
   }
 
-  grant(lease: Lease): void {
-    assert(lease.id !== 0n && !this.leasesById.has(lease.id), "a lease is granted once, with a unique nonzero id");
+  /** `previousRow` is the row of the key lease that this lease replaces, if any. */
+  grant(lease: Lease, previousRow?: Uint8Array): void {
+    assert(lease.id !== 0n && this.lookup(lease.id) === undefined, "a lease is granted once, with a unique nonzero id");
     this.leasesById.set(lease.id, { lease, keys: sortedByText() });
-    this.buffer.put("lease", leaseKey(lease.id), encodeLease(lease));
+    this.buffer.change({ table: "lease", key: leaseKey(lease.id), value: encodeLease(lease) }, previousRow);
   }
 
   /**
@@ -280,7 +281,7 @@ export class Lessor {
     const { id, ttlSeconds, key } = keyLease;
     this.keyLeases.delete(keyLease);
     this.converted.push(asLease(keyLease));
-    this.grant({ id, ttlSeconds, remainingSeconds: 0 });
+    this.grant({ id, ttlSeconds, remainingSeconds: 0 }, encodeLease(asLease(keyLease)));
     if (key !== undefined) this.leasesById.get(id)?.keys.set(key, undefined);
   }
 }
