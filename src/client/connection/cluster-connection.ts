@@ -36,7 +36,7 @@ import { type CallOptions, Connection } from "./connection.ts";
 import { type ClientOptions, type ConnectionOptions, connectionOptionsOf, msOf } from "./connection-options.ts";
 import { isSameTarget, type MemberLink } from "./dial.ts";
 import { FeatureSupport } from "./feature-support.ts";
-import { KeyLeaseSupport } from "./lease-ids.ts";
+import { LeaseIds } from "./lease-ids.ts";
 import { dialerNetwork, type Network, tcpNetwork } from "./network.ts";
 import { PAGE_SIZES, type PageSizes } from "./page-sizes.ts";
 import { PickFirst } from "./pick-first.ts";
@@ -126,14 +126,15 @@ export class ClusterConnection extends Connection {
   readonly #releases = new ReleaseOrder(this);
   /** The timers that this connection's watchers share for their progress requests. */
   readonly intervals = new SharedIntervals();
-  /** Tracks whether the cluster supports puts with a TTL, and generates their lease ids. */
-  readonly keyLeases = new KeyLeaseSupport();
+  readonly leaseIds = new LeaseIds();
+  /** Tracks whether the cluster supports puts with a TTL. */
+  readonly keyLeases = new FeatureSupport();
   /**
    * Tracks whether the cluster supports barrable leases, which `lock` and `once` use. Such a lease is granted
    * by the put that uses it. Revoking it can bar (block) its id, so that a delayed put cannot grant it again.
    */
   readonly barrableLeases = new FeatureSupport();
-  /** Chooses the id of the lease of each lock and election. Default: a random one. */
+  /** Chooses the id of the lease of each lock and election. Default: the next of `leaseIds`. */
   lockLeaseId: (() => bigint) | undefined;
   pageSizes: PageSizes = PAGE_SIZES;
   /** Delivers stream errors in batches, so that losing thousands of streams does not block the event loop. */

@@ -1,11 +1,9 @@
-// Per-connection state for puts with a TTL (see expiring-put.ts). It tracks whether the cluster can grant a lease as
-// part of a put, and generates the ids for those leases.
-import { FeatureSupport } from "./feature-support.ts";
+// Generates the ids of a client's leases. The client chooses them, so that a grant can be retried or be part of a put.
 
 const IDS_PER_BATCH = 64;
 const RANDOM_BITS = 40;
 
-export class KeyLeaseSupport extends FeatureSupport {
+export class LeaseIds {
   #ids: bigint[] = [];
   /** A counter that supplies the high bits of the ids. It starts at a random value, and increases with each batch. */
   #batchNumber: bigint | undefined;
@@ -14,7 +12,7 @@ export class KeyLeaseSupport extends FeatureSupport {
    * Returns a new positive 63-bit lease id. The high bits are sequential, so that members store successive leases in
    * neighbouring rows. The low bits are random, so that another user cannot predict the id and grant it first.
    */
-  newLeaseId(): bigint {
+  next(): bigint {
     if (this.#ids.length === 0) {
       const [randomStart = 0n, ...randomParts] = crypto.getRandomValues(new BigUint64Array(IDS_PER_BATCH + 1));
       this.#batchNumber = (this.#batchNumber ?? randomStart) + 1n;

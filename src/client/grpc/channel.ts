@@ -324,11 +324,14 @@ export class Channel {
 
   // ---- writing
 
-  /** Schedules a socket write in a microtask, so that requests that are made together share one write. */
+  /**
+   * Schedules a socket write for the end of this event loop iteration. The requests that one batch of responses causes
+   * then arrive together and share a commit, such as one caller's release of a lock and another's place in its queue.
+   */
   #scheduleWrite(): void {
     if (this.#isWriteScheduled) return;
     this.#isWriteScheduled = true;
-    void Promise.resolve().then(() => this.#write());
+    setImmediate(() => this.#write());
   }
 
   #write(): void {

@@ -35,6 +35,10 @@ export class WaiterGroup {
     return group;
   }
 
+  get isWatching(): boolean {
+    return this.#watch?.isClosed === false;
+  }
+
   /**
    * Returns the group's shared watch, starting it if necessary from `page`, the first page of the queue's range.
    * Returns undefined if a watch would mostly deliver events for application data or for other clients' waiters.
