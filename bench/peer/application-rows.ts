@@ -1,7 +1,7 @@
-// Application-style workloads: deleted keys, prefix watchers, paginated lists, large values and expiring keys. Both
-// products are accessed through Keelson's typed client.
+// Application-style workloads: deleted keys, prefix watchers, paginated lists, large values, expiring keys and the
+// slowest recipes. Both products are accessed through Keelson's typed client.
 import assert from "node:assert/strict";
-import { Client } from "../../src/client/index.ts";
+import { Client, type Transaction } from "../../src/client/index.ts";
 import type { Cluster } from "../../test/support/cluster/cluster.ts";
 import { certificatesFor } from "../../test/support/wire/certificates.ts";
 import { during, repeat, times } from "../repeat.ts";
@@ -62,6 +62,15 @@ export function applicationRows(seconds: number): Row<Cluster>[] {
       name: "put of a new key with a TTL",
       work: (client) => repeat(100, during(seconds), () => client.put(newKey(), VALUE, { ttlSeconds: 3600 })),
     },
+    {
+      name: "transaction, 32 callers on one key",
+      work: (client) => repeat(32, during(seconds), () => client.transaction(countUp)),
+    },
+    {
+      name: 'once with "rerun", 32 callers',
+      work: (client) =>
+        repeat(32, during(seconds), () => client.once(newKey(), () => undefined, { ifInterrupted: "rerun" })),
+    },
   ];
   return uses.map((use) => rowOf("application", use));
 }
@@ -99,6 +108,10 @@ export function rowOf(group: string, { name, fill, prepare, work }: Use): Row<Cl
 
 export async function compact(client: Client): Promise<undefined> {
   await client.compact((await client.put("large", "")).header.revision, { physical: true });
+}
+
+async function countUp(tx: Transaction): Promise<void> {
+  tx.put("contended", `${Number((await tx.getText("contended")) ?? 0) + 1}`);
 }
 
 async function readHistory(client: Client, expected: number): Promise<number> {

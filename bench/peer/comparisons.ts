@@ -13,7 +13,7 @@ import { measureFailover } from "./failover-row.ts";
 import { Floor } from "./floor.ts";
 import { LIGHT_PUTS_PER_SECOND, measureLightUse } from "./light-row.ts";
 import { measureIdle, measureLoad } from "./load-row.ts";
-import { fillKeys, LOOP_ROWS, loopRow, measureRow } from "./loop-rows.ts";
+import { fillKeys, LARGER_PUT_ROW, LOOP_ROWS, type LoopRow, loopRow, measureRow } from "./loop-rows.ts";
 import { natsVersion, skipWithoutNats, startNats } from "./nats.ts";
 import type { Figure } from "./report.ts";
 import { measureInTurns, type Pair, type Reading, type Row } from "./row.ts";
@@ -115,6 +115,7 @@ async function compareWithProduct(peer: Server, settings: Settings): Promise<Fig
   }
   if (!secure) {
     const groups: readonly (readonly [Row<Cluster>[], Setup])[] = [
+      [[closedLoopRow(LARGER_PUT_ROW, settings)], {}],
       [applicationRows(settings.seconds), {}],
       [tlsRows(settings), { secure: true }],
       [limitedMemoryRows(settings.seconds), { limitsMemory: true }],
@@ -173,11 +174,7 @@ function clusterRows(settings: Settings): Row<Cluster>[] {
     measure: async (cluster) => [["time", await measureCommand(cluster), "ms"]],
   };
   return [
-    ...LOOP_ROWS.map((row) =>
-      warmedRow(row.name, settings, async (cluster: Cluster, seconds) =>
-        loopReadings(await measureRow(cluster, row, seconds)),
-      ),
-    ),
+    ...LOOP_ROWS.map((row) => closedLoopRow(row, settings)),
     ...programRows(targetOf, settings),
     {
       name: "client library: import",
@@ -202,6 +199,12 @@ function clusterRows(settings: Settings): Row<Cluster>[] {
   ];
 }
 
+function closedLoopRow(row: LoopRow, settings: Settings): Row<Cluster> {
+  return warmedRow(row.name, settings, async (cluster: Cluster, seconds) =>
+    loopReadings(await measureRow(cluster, row, seconds)),
+  );
+}
+
 function programRows<Side>(find: (side: Side) => Promise<Target>, settings: Settings): Row<Side>[] {
   return (["put", "get"] as const).map((method) =>
     warmedRow(`client library: ${method}, 100 in flight`, settings, async (side: Side, seconds) => {
@@ -216,11 +219,7 @@ function programRows<Side>(find: (side: Side) => Promise<Target>, settings: Sett
 
 /** Returns the rows with mutual TLS that run without --tls too. */
 function tlsRows(settings: Settings): Row<Cluster>[] {
-  const small = BASIC_ROWS.map(loopRow).map((row) =>
-    warmedRow(`mTLS: ${row.name}`, settings, async (cluster: Cluster, seconds) =>
-      loopReadings(await measureRow(cluster, row, seconds)),
-    ),
-  );
+  const small = BASIC_ROWS.map(loopRow).map((row) => closedLoopRow({ ...row, name: `mTLS: ${row.name}` }, settings));
   return [...small, swapRow(settings.seconds)];
 }
 

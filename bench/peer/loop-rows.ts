@@ -57,6 +57,16 @@ export const LOOP_ROWS: readonly LoopRow[] = [
   { name: "range of 10,000 keys, 1 client", clients: 1, prepare: unary(METHODS.range, [encodeRange(KEYS)]) },
 ];
 
+/** The size of a typical Kubernetes object. The row needs its own cluster, because it fills the store quickly. */
+export const LARGER_PUT_ROW: LoopRow = {
+  name: "put of 2 KB, 100 clients",
+  clients: 100,
+  prepare: unary(
+    METHODS.put,
+    numbers.map((number) => encodePut(keyOf(number), new Uint8Array(2000).fill(0x61))),
+  ),
+};
+
 /** The row with this name. */
 export function loopRow(name: string): LoopRow {
   return LOOP_ROWS.find((row) => row.name === name) ?? assert.fail(`no row is named ${name}`);

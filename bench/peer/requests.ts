@@ -13,7 +13,7 @@ export const METHODS = {
   watch: headersOf("/etcdserverpb.Watch/Watch"),
 };
 
-/** The value size in every workload. */
+/** The default value size. */
 const VALUE_BYTES = 256;
 const VALUE = new Uint8Array(VALUE_BYTES).fill(0x61);
 
