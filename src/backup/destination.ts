@@ -14,7 +14,7 @@ import { constants, lstatSync, statSync } from "node:fs";
 import { copyFile, link, readdir, rename, rm } from "node:fs/promises";
 import path from "node:path";
 import { isSystemError, messageOf } from "../base/index.ts";
-import { syncPath } from "../client/internal/index.ts";
+import { syncPath } from "./snapshot-file.ts";
 import { readStoredBackup, type StoredBackup } from "./stored-backup.ts";
 import { describeBackup, isRollback, isSameHistory, revisionOf, supersedes } from "./supersession.ts";
 

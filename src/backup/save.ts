@@ -1,9 +1,9 @@
 // Takes a backup, finds out whether it is current, and saves it as a file.
 import { messageOf } from "../base/index.ts";
 import { type Connection, type MaintenanceCalls, RpcError } from "../client/index.ts";
-import { SnapshotFile } from "../client/internal/index.ts";
 import { KV } from "../protocol/etcd/proto/index.ts";
 import { backupToReplace, type KeptBackup, placeBackup, renameDurably } from "./destination.ts";
+import { SnapshotFile } from "./snapshot-file.ts";
 import { readStoredBackup } from "./stored-backup.ts";
 import { revisionOf } from "./supersession.ts";
 

@@ -44,7 +44,7 @@ for (const signal of ["SIGINT", "SIGTERM"]) {
     const file = path.join(directory, `${signal}.db`);
     const previous = readFileSync(path.join(directory, "source.db"));
     writeFileSync(file, previous);
-    const patch = signalBefore("src/client/snapshot-file.ts", "return new SnapshotFile(");
+    const patch = signalBefore("src/backup/snapshot-file.ts", "return new SnapshotFile(");
     const { status, stderr } = await runPatched(["snapshot", "save", file, "--data-dir=stopped"], patch);
     assert.match(stderr, /^Error: interrupted/);
     assert.deepEqual([status, readFileSync(file).equals(previous), existsSync(`${file}.part`)], [1, true, false]);

@@ -82,7 +82,7 @@ test("a backup that exceeds the free space uses less than half of it, but one th
   onVolume(
     16,
     `
-    const { SnapshotFile } = await import("./src/client/snapshot-file.ts");
+    const { SnapshotFile } = await import("./src/backup/snapshot-file.ts");
     const create = () => SnapshotFile.create({ part: dir + "/part" });
     const save = async (file, bytes) => {
       file.expectSize(bytes);
