@@ -7,6 +7,7 @@ import { listProcesses } from "../../src/cli/db/process-table.ts";
 import { Cable } from "../support/cable.ts";
 import { eventually } from "../support/eventually.ts";
 import { KEELSON, ROOT } from "../support/repository.ts";
+import type { RunningProgram } from "../support/run-program.ts";
 import { startShell } from "./shell.ts";
 
 const { client, directory, endpoint, queued, queueLength, run, start } = await startShell();
@@ -148,6 +149,50 @@ describe("a job under a lock", { concurrency: 3 }, () => {
     await lock.prints("after the grace period", { on: "stderr" });
     await client.delete("after/", { prefix: true });
     assert.equal(await lock.ended(), 1);
+  });
+
+  // The server prints its process ID, and has no environment that would identify it.
+  const bareServer = "env -i sh -c 'echo $$ started; exec sleep 600'";
+  async function assertStopsAfterKill(lock: RunningProgram, kill = () => lock.kill("SIGKILL")): Promise<void> {
+    const serverPid = Number.parseInt(lock.stdout, 10);
+    const isRunning = async () => (await listProcesses()).some(({ pid }) => pid === serverPid);
+    assert.ok(await isRunning());
+    kill();
+    try {
+      await eventually("the job's child has exited", async () => !(await isRunning()));
+    } finally {
+      if (await isRunning()) process.kill(serverPid, "SIGKILL");
+    }
+    await lock.ended();
+  }
+
+  for (const [name, env] of Object.entries({ proc: {}, ps: withPs })) {
+    test(`SIGKILL to keelson stops the job and its children (${name})`, async () => {
+      const lock = start(job(`kill-${name}`, `trap 'echo trapped; exit' TERM; ${bareServer}; echo next`), { env });
+      await lock.prints("started");
+      await assertStopsAfterKill(lock);
+      assert.match(lock.stdout, /started\ntrapped\n$/);
+    });
+  }
+
+  test("SIGKILL during the grace period stops the children that the job has not stopped", async () => {
+    const lock = start(job("kill-late", `trap 'echo draining' TERM; ${bareServer} & wait; wait`, "--grace-period=1h"));
+    await lock.prints("started");
+    lock.kill("SIGTERM");
+    await lock.prints("draining");
+    await assertStopsAfterKill(lock);
+  });
+
+  test("SIGKILL to keelson stops a child whose parent has exited", LINUX_ONLY, async () => {
+    const lock = start(job("kill-orphan", "(sleep 600 & echo $!); echo started; exec sleep 600"));
+    await lock.prints("started");
+    await assertStopsAfterKill(lock);
+  });
+
+  test("SIGKILL to keelson's process group stops a job that has left the group", LINUX_ONLY, async () => {
+    const lock = start([KEELSON, ...job("kill-group", `exec setsid ${bareServer}`)], { program: "setsid" });
+    await lock.prints("started");
+    await assertStopsAfterKill(lock, () => void process.kill(-(lock.pid ?? assert.fail()), "SIGKILL"));
   });
 
   test("a flag that may be meant for the program causes a warning", async () => {

@@ -24,6 +24,12 @@ export async function listProcesses(): Promise<readonly ProcessEntry[]> {
   return hasProc ? listFromProc() : parsePs(await runPs().catch(runPs));
 }
 
+/** The process group of this process. Undefined without /proc. */
+export function ownGroupId(): number | undefined {
+  const fields = procStatFields(process.pid);
+  return fields && Number(fields[FIELD.groupId]);
+}
+
 /** Whether a process was started with all these variables. False if its environment is unreadable, as on macOS. */
 export async function hasEnvironment(pid: number, variables: Readonly<Record<string, string>>): Promise<boolean> {
   const text = await readFile(`/proc/${pid}/environ`, "utf8").catch(() => "");

@@ -50,8 +50,9 @@ ETCD_LOCK_KEY and ETCD_LOCK_REV.
 
 After SIGINT, SIGTERM or SIGHUP, keelson sends SIGTERM to the program, and to each
 descendant when its parent has exited or --grace-period has passed. The lock is
-released when they have all exited. If the lock is lost, there is no grace period.
-If keelson crashes or cannot reach the cluster, the lock expires after --ttl seconds.
+released when they have all exited. If the lock is lost or keelson is killed, they all
+receive SIGTERM without a grace period. If keelson is killed or cannot reach the
+cluster, the lock expires after --ttl seconds.
 
 Cleanup commands that start after the signal, as in a shell's trap, may outlast the
 grace period unless the lock is lost. A shell runs a trap only after its foreground
