@@ -195,10 +195,10 @@ describe("a job under a lock", { concurrency: 3 }, () => {
     await assertStopsAfterKill(lock, () => void process.kill(-(lock.pid ?? assert.fail()), "SIGKILL"));
   });
 
-  test("a flag that may be meant for the program causes a warning", async () => {
+  test("a flag that may be meant for the program is rejected", async () => {
     const taken = await run(["lock", "flags", "echo", "ran", "--timeout", "5m"]);
-    assert.match(taken.stderr, /warning: --timeout applies to keelson lock/);
-    assert.deepEqual([taken.status, taken.stdout], [0, "ran\n"]);
+    assert.match(taken.stderr, /^keelson: --timeout follows the program/);
+    assert.deepEqual([taken.status, taken.stdout], [2, ""]);
     const passed = await run(["lock", "--ttl", "60", "flags", "--timeout=5m", "--", "echo", "--timeout"]);
     assert.deepEqual([passed.stdout, passed.stderr], ["--timeout\n", ""]);
   });

@@ -2,8 +2,7 @@
 import { type Command, Option } from "commander";
 import { type KeptLease, Lock } from "../../../client/index.ts";
 import { type ClusterConnection, firstInQueue, LinkedAbort, within } from "../../../client/internal/index.ts";
-import { writeStderr } from "../../../platform/terminal/index.ts";
-import { integer } from "../../flags.ts";
+import { ConfigError, integer } from "../../flags.ts";
 import { manualPage } from "../../package.ts";
 import { runJob } from "../job.ts";
 import { CommandFailure, DatabaseCommand } from "../session.ts";
@@ -91,7 +90,7 @@ export function lockCommand(): Command {
         .default(duration(DEFAULT_GRACE_PERIOD), DEFAULT_GRACE_PERIOD),
     )
     .addHelpText("after", HELP)
-    .hook("preAction", warnAboutFlagsAfterProgram)
+    .hook("preAction", rejectFlagsAfterProgram)
     .sessionAction((session, name: string, program: readonly string[], flags: LockFlags) => {
       const timeoutMs = flags.wait ? flags.timeout : 0;
       return holdWithLease(session, {
@@ -113,10 +112,10 @@ export function lockCommand(): Command {
 }
 
 /**
- * Warns about a missing `--`. In `keelson lock job tool --timeout 5m`, keelson consumes the flag, and the program never
- * receives it.
+ * Throws ConfigError for a missing `--`. In `keelson lock job tool --timeout 5m`, keelson would consume the flag, and
+ * the program would never receive it.
  */
-function warnAboutFlagsAfterProgram({ parent, options }: Command): void {
+function rejectFlagsAfterProgram({ parent, options }: Command): void {
   const words = parent?.args.slice(1) ?? [];
   let operands = 0; // the lock's name, the program, and its arguments
   for (let index = 0; index < words.length && words[index] !== "--"; index++) {
@@ -124,8 +123,8 @@ function warnAboutFlagsAfterProgram({ parent, options }: Command): void {
     const [flag = ""] = word.split("=");
     if (!word.startsWith("-")) operands++;
     else if (operands >= 2 && AMBIGUOUS_FLAGS.includes(flag))
-      writeStderr(
-        `keelson: warning: ${flag} applies to keelson lock; to pass it to the program, put -- before the program\n`,
+      throw new ConfigError(
+        `${flag} follows the program, so it may be meant for either; put the flags of keelson lock first, then --, then the program`,
       );
     const takesValue = options.some(({ long, short, required }) => required && (word === long || word === short));
     if (takesValue) index++;
