@@ -85,8 +85,16 @@ describe("commands in a script", { concurrency: 3 }, () => {
     assert.equal((await run(["import"], command.stdout)).status, 2);
   });
 
+  test("a misspelled variable stops a command, unless its flag is given", async () => {
+    await client.put("elsewhere", "1");
+    const env = { KEELSON_ENDPOINT: "staging:2379" };
+    assert.equal(await start(["del", "elsewhere"], { env }).ended(), 2);
+    assert.equal((await client.getKey("elsewhere"))?.text, "1");
+    assert.equal(await start([`--endpoints=${endpoint}`, "del", "elsewhere"], { env }).ended(), 0);
+  });
+
   test("a warning that cannot be delivered doesn't fail a command", async () => {
-    const unread = start(["get", "empty"], { env: { ETCDCTL_ENDPOINT: "misspelled" } });
+    const unread = start(["get", "empty"], { env: { ETCDCTL_CA_FILE: "ignored" } });
     unread.closePipe("stderr");
     assert.equal(await unread.ended(), 0);
   });

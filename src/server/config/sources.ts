@@ -3,6 +3,7 @@ import { didYouMean, similarNames } from "../../base/index.ts";
 import { readArguments } from "./arguments.ts";
 import { ServerConfigError } from "./config-error.ts";
 import { readConfigFile } from "./config-file.ts";
+import { FLAG_NAMES } from "./flags.ts";
 import { KNOWN_NAMES } from "./known-names.ts";
 import type { GatheredSettings, Setting } from "./setting.ts";
 import { asksForDefault, disablesFeature, UNSUPPORTED_FLAGS } from "./unsupported-flags.ts";
@@ -18,6 +19,7 @@ export function gatherSettings(words: readonly string[], environment: Environmen
   const file = commandLine.settings.get("config-file")?.text || variables.settings.get("config-file")?.text;
   const sources = [commandLine, variables, ...(file === undefined ? [] : [resolveUnsupported(readConfigFile(file))])];
   const settings = new Map(sources.toReversed().flatMap((source) => [...source.settings]));
+  rejectMisspelledVariables(environment, settings);
   return {
     settings: new Map([...settings].filter(([name, { text }]) => !asksForDefault(name, text))),
     warnings: sources.flatMap(({ warnings }) => warnings),
@@ -48,6 +50,21 @@ function readEnvironment(environment: Environment): GatheredSettings {
     }
   }
   return { settings, warnings };
+}
+
+/**
+ * Throws ServerConfigError for a variable such as ETCD_DATADIR, unless its setting is also given correctly. Only case
+ * and separators may differ, because Kubernetes and other tools set similar names, such as ETCD_PORT and ETCD_NAMES.
+ */
+function rejectMisspelledVariables(environment: Environment, settings: ReadonlyMap<string, Setting>): void {
+  const lettersOf = (variable: string): string => variable.toUpperCase().replaceAll(/[-_.]/g, "");
+  const unset = FLAG_NAMES.filter((name) => !settings.has(name)).map(variableOf);
+  const byLetters = new Map(unset.map((variable) => [lettersOf(variable), variable]));
+  for (const [variable, text] of Object.entries(environment)) {
+    const meant = byLetters.get(lettersOf(variable));
+    if (text && meant !== undefined)
+      throw new ServerConfigError(`unknown environment variable ${variable}${didYouMean([meant])}`);
+  }
 }
 
 /**
