@@ -95,8 +95,8 @@ auth:
   #   root: {password: {secret: keelson-users, key: root}}
   #   ann: {password: {secret: keelson-users, key: ann}, roles: [app]}
   users: {}
-  # An empty prefix grants all keys.
   #   app: [{type: readwrite, prefix: app/}, {type: read, key: version}]
+  #   auditor: [{type: read, allKeys: true}]
   roles: {}
 
 backup:

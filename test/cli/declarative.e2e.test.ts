@@ -87,10 +87,13 @@ test("auth apply changes only the users and roles that differ from the file", as
     users: { ${root}, ann: { passwordEnv: A, roles: [app, all] } }
     roles: { app: [{ type: readwrite, prefix: app/ }, { type: read, key: k }], all: [{ type: read, prefix: "" }] }`;
   assertFails(await apply("users: { root: { roles: [root] } }"), 1, /root would have no password/);
-  const applied = await apply(first);
+  const unintended = await apply(first);
+  assertFails(unintended, 2, /role all has an empty prefix; .* allKeys: true/);
+  assert.equal(unintended.stdout, "");
+  const applied = await apply(first.replace('prefix: ""', "allKeys: true"));
   assert.match(applied.stdout, /Authentication Enabled\n$/);
-  assert.match(applied.stderr, /the empty prefix gives role all permission to read all keys/);
   assert.deepEqual(await apply(first), { status: 0, stdout: "", stderr: "" });
+  assertFails(await apply(first.replace("read, prefix", "readwrite, prefix")), 2, /role all has an empty prefix/);
 
   const second = `
     users: { root: { passwordEnv: R, roles: [root] }, ann: { passwordEnv: A, roles: [app] } }

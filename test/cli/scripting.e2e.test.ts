@@ -65,6 +65,17 @@ describe("commands in a script", { concurrency: 3 }, () => {
     assert.equal((await client.getKey("kept"))?.text, "1");
   });
 
+  test("an empty prefix grants all keys only if the role already has that permission", async () => {
+    const grant = (type: string, flag: string) => run(["role", "grant-permission", "wide", type, "", flag]);
+    await client.auth.addRole("wide");
+    const { status, stderr } = await grant("read", "--prefix");
+    assert.deepEqual([status, await client.auth.role("wide")], [2, []]);
+    assert.match(stderr, /the prefix is empty; to grant all keys, use "" --from-key\n$/);
+    assert.equal((await grant("read", "--from-key")).status, 0);
+    assert.equal((await grant("read", "--prefix")).status, 0);
+    assert.equal((await grant("readwrite", "--prefix")).status, 2);
+  });
+
   test("import rejects the output of a failed export, but not of an empty one", async () => {
     for (const flag of ["--rev=999999", "--rev=", "--snapshot=missing.db", "--data-dir=missing"]) {
       const { status, stderr } = await run(["import"], (await run(["export", flag])).stdout);

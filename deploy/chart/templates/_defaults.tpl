@@ -3,15 +3,13 @@
 {{/*
 Returns the meaning of `auto` for each value in this release, as JSON. A missing value behaves as in chart 0.3.0.
 
-The defaults are chosen at install time and stored in the release's ConfigMap, so that upgrades preserve them. `helm
-template` can't read the ConfigMap, and Argo CD renders every sync as an install. However, a release that is rendered
-repeatedly must set peers.existingSecret, so a release without that value is known to be new.
+The defaults are chosen at install time and stored in the release's ConfigMap, so that upgrades preserve them.
 */}}
 {{- define "keelson.defaults" -}}
 {{- if not (hasKey . "keelsonDefaults") -}}
   {{- $previous := (lookup "v1" "ConfigMap" .Release.Namespace (include "keelson.name" .)).data | default dict -}}
   {{- $defaults := get $previous "defaults" | default "{}" | fromJson -}}
-  {{- if and (not $previous) (or (include "keelson.isConnected" .) (and .Release.IsInstall (not .Values.peers.existingSecret))) -}}
+  {{- if include "keelson.isNewRelease" . -}}
     {{- $_ := set $defaults "useGlobals" true -}}
     {{- /* Existing PVCs may hold quarantined directories that an earlier release promised to keep. */ -}}
     {{- if not (include "keelson.memberClaims" (list . (include "keelson.name" .))) }}{{ $_ := set $defaults "maxMovedAside" 1 }}{{ end -}}
@@ -31,6 +29,16 @@ for it. Takes (list $ NAME).
 {{- if eq (toString $value) "auto" }}{{ $value = get (include "keelson.defaults" (first .) | fromJson) (last .) }}{{ end -}}
 {{- /* Helm would print a large number with an exponent. */ -}}
 {{- kindIs "string" $value | ternary $value (toJson $value) -}}
+{{- end -}}
+
+{{/*
+Non-empty if the release is known to be new, which means that it has no ConfigMap yet. `helm template` can't read the
+ConfigMap, and Argo CD renders every sync as an install. However, a release that is rendered repeatedly must set
+peers.existingSecret, so a release without that value is known to be new.
+*/}}
+{{- define "keelson.isNewRelease" -}}
+{{- $previous := (lookup "v1" "ConfigMap" .Release.Namespace (include "keelson.name" .)).data -}}
+{{- if and (not $previous) (or (include "keelson.isConnected" .) (and .Release.IsInstall (not .Values.peers.existingSecret))) }}true{{ end -}}
 {{- end -}}
 
 {{/* Non-empty if `lookup` can reach Kubernetes. In that case, it returns an object even for an empty list. */}}

@@ -4,6 +4,14 @@
 {{- if not (dig "root" "password" nil $auth.users) -}}
   {{- fail "auth needs auth.users.root.password: the chart's Jobs sign in with it" -}}
 {{- end -}}
+{{- /* A cluster with earlier data may already have such a permission, so there the Job decides. */ -}}
+{{- range $role, $permissions := $auth.roles -}}
+  {{- range $permissions -}}
+    {{- if and (hasKey . "prefix") (not .prefix) (include "keelson.isNewRelease" $) (not (include "keelson.restoreSource" $)) (not (include "keelson.memberClaims" (list $ (include "keelson.name" $)))) -}}
+      {{- fail (printf "role %s has an empty prefix; to grant all keys, use allKeys: true instead" $role) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
 {{- $name := printf "%s-users" (include "keelson.name" .) -}}
 {{- $users := dict -}}
 {{- $passwords := list -}}
@@ -24,11 +32,6 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   {{- include "keelson.metadata" (list . "-users") | nindent 2 }}
-  {{- /* `helm template`, Argo CD and parent charts don't show this chart's notes. */}}
-  {{- with include "keelson.allKeysWarning" . }}
-  annotations:
-    keelson/warning: {{ quote . }}
-  {{- end }}
 data:
   users.json: {{ dict "users" $users "roles" $auth.roles | toJson | quote }}
 {{- if gt (int .Values.replicas) 0 }}

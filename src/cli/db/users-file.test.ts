@@ -49,6 +49,16 @@ test("a users file rejects a prefix that YAML does not parse as plain text, with
   for (const written of lost) assert.throws(() => prefixOf(written), /users\.yaml, line 6: /, written);
 });
 
+test("allKeys must be true, and excludes key and prefix", () => {
+  const readRole = (keys: string) => read(`${USERS}roles:\n  app: [{ type: read, ${keys} }]\n`).roles.get("app");
+  assert.deepEqual([{ ...readRole("allKeys: true")?.[0], hasEmptyPrefix: true }], readRole('prefix: ""'));
+  assert.equal(readRole("allKeys: true")?.[0]?.hasEmptyPrefix, undefined);
+  for (const value of ["false", '""', "", "[true]"])
+    assert.throws(() => readRole(`allKeys: ${value}`), /line 4: roles.app: allKeys must be true/, value);
+  for (const other of ["key", "prefix"])
+    assert.throws(() => readRole(`allKeys: true, ${other}: a`), /needs either key, prefix or allKeys/);
+});
+
 test("a users file accepts aliases, merge keys, empty sections and a final ---", () => {
   const many = Array.from({ length: 150 }, (_, at) => `  u${at}: { roles: *roles }\n`).join("");
   const merging = "  ann: { <<: [*none, *root] }\n  bob:\n    roles:\n    <<: *root\n";

@@ -33,7 +33,8 @@ passwordEnv names the environment variable that contains the password. If you om
 passwordEnv, a new user can authenticate only with a client certificate, and an
 existing user's password is unchanged.
 
-Names, keys and prefixes are always read as strings. prefix: "" means all keys.
+Names, keys and prefixes are always read as strings. To grant all keys, write
+allKeys: true. An empty prefix is rejected unless the role already has that permission.
 You can use YAML aliases and merge keys (<<), and define their anchors under
 additional top-level keys.
 
