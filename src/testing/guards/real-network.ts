@@ -6,8 +6,7 @@ import dns from "node:dns";
 import http from "node:http";
 import net from "node:net";
 import { currentIncarnation, type Incarnation, type Patches } from "../../lab/engine/index.ts";
-import { framesBelow } from "../frames.ts";
-import { refuseWork, USE_A_FAKE } from "./real-work.ts";
+import { refuseCalls, refuseWork, USE_A_FAKE } from "./real-work.ts";
 
 interface Guard {
   readonly action: string;
@@ -40,20 +39,8 @@ const SOCKET_REMEDY =
 const SERVER_REMEDY = "Only a node:http server can listen in a simulation, without TLS or HTTP/2.";
 
 export function refuseRealNetwork(patches: Patches): void {
-  const guard = (owner: object, names: readonly string[], { action, remedy, isReal }: Guard): void => {
-    for (const name of names)
-      patches.wrap(
-        owner as Record<string, unknown>,
-        name,
-        (original) =>
-          function guarded(...args) {
-            const caller = currentIncarnation();
-            if (caller === undefined || isReal?.(this as never) === false) return original.apply(this, args);
-            const frames = framesBelow(guarded);
-            return refuseWork(caller, { action, remedy: remedy ?? remedyFor(frames) }, frames);
-          },
-      );
-  };
+  const guard = (owner: object, names: readonly string[], { action, remedy, isReal }: Guard): void =>
+    refuseCalls(patches, owner, names, (frames) => ({ action, remedy: remedy ?? remedyFor(frames) }), isReal);
   guard(net.Socket.prototype, ["connect"], { action: SOCKET });
   guard(net.Server.prototype, ["listen"], { action: SOCKET, remedy: SERVER_REMEDY });
   guard(dgram.Socket.prototype, ["bind", "connect", "send"], { action: SOCKET });

@@ -8,7 +8,7 @@
 // It cannot detect work without an async resource, such as synchronous I/O and most native addons.
 import { createHook } from "node:async_hooks";
 import * as timers from "node:timers/promises";
-import { currentIncarnation, type Incarnation } from "../../lab/engine/index.ts";
+import { currentIncarnation, type Incarnation, type Patches } from "../../lab/engine/index.ts";
 import { findCallerFrame, framesBelow, isApplicationFrame, locationOf } from "../frames.ts";
 
 /** Simulated code has started real work. The stack is that of the call, if Node made the resource within it. */
@@ -99,6 +99,28 @@ export function guardAgainstRealWork(isGuarded = (_: Incarnation): boolean => tr
 function isExcepted({ except }: RealWork, frames: readonly string[]): boolean {
   const caller = frames.findIndex(isApplicationFrame);
   return frames.slice(0, caller === -1 ? undefined : caller).some((frame) => except?.test(frame));
+}
+
+/** Makes methods fail the seed when simulated code calls them, unless `isReal` returns false for their receiver. */
+export function refuseCalls(
+  patches: Patches,
+  owner: object,
+  names: readonly string[],
+  refusalFor: (frames: readonly string[]) => Refusal,
+  isReal?: (receiver: never) => boolean,
+): void {
+  for (const name of names)
+    patches.wrap(
+      owner as Record<string, unknown>,
+      name,
+      (original) =>
+        function guarded(...args) {
+          const caller = currentIncarnation();
+          if (caller === undefined || isReal?.(this as never) === false) return original.apply(this, args);
+          const frames = framesBelow(guarded);
+          return refuseWork(caller, refusalFor(frames), frames);
+        },
+    );
 }
 
 /** Fails the seed, even if the caller catches the error. */
