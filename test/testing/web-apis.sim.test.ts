@@ -1,5 +1,7 @@
 // Tests that keelson/testing either simulates Node's web APIs and helpers as Node runs them, or names them in an error.
 import assert from "node:assert/strict";
+import { openAsBlob, readFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { test } from "node:test";
 import util from "node:util";
 import { locks } from "node:worker_threads";
@@ -24,3 +26,43 @@ test("an API that uses the real clock or is shared by all apps fails any seed, e
   }
   assert.equal(await navigator.locks.request("visits", () => "real"), "real");
 });
+
+test("forms and blobs reach a service and an app's server, and come back unchanged", () =>
+  simulate({ seeds: 1 }, async (sim) => {
+    sim.service("forms", { fetch: async (request: Request) => new Response(await request.formData()) });
+    sim.app("echo", () => {
+      createServer((request, response) =>
+        request.pipe(response.setHeader("content-type", request.headers["content-type"] ?? "")),
+      ).listen(80);
+    });
+    await sim.sleep(100);
+    const bytes = Uint8Array.from({ length: 70_000 }, (_, at) => at);
+    const files = {
+      parts: new Blob([bytes, "end"], { type: "image/png" }),
+      empty: new Blob([], { type: "text/plain" }),
+      source: await openAsBlob(import.meta.filename, { type: "text/plain" }),
+    };
+    assert.equal(await files.source.text(), readFileSync(import.meta.filename, "utf8"));
+    const form = new FormData();
+    form.set("to", "änn");
+    for (const [name, file] of Object.entries(files)) form.set(name, file, `${name}.bin`);
+    const contentOf = async (blob: Blob) => [blob.type, await blob.bytes()];
+    for (const host of ["forms", "echo"]) {
+      const received = await (await fetch(new Request(`http://${host}/`, { method: "POST", body: form }))).formData();
+      assert.equal(received.get("to"), "änn");
+      for (const [name, file] of Object.entries(files))
+        assert.deepEqual(await contentOf(received.get(name) as File), await contentOf(file));
+    }
+    for (const body of Object.values(files)) {
+      const response = await fetch("http://echo/", { method: "PUT", body });
+      assert.deepEqual(await contentOf(await response.blob()), await contentOf(body));
+    }
+  }));
+
+test("a blob's stream can be cancelled, or read into a buffer", () =>
+  simulate({ seeds: 1 }, async () => {
+    await new Blob(["abc"]).stream().cancel();
+    const reader = new Blob(["abc"]).stream().getReader({ mode: "byob" });
+    const read = async () => Buffer.from((await reader.read(new Uint8Array(2))).value ?? []).toString();
+    assert.deepEqual([await read(), await read(), await read()], ["ab", "c", ""]);
+  }));

@@ -53,6 +53,7 @@ const REAL_WORK: readonly RealWork[] = [
   },
   {
     types: /^(RANDOM\w+|KEY\w*GEN)REQUEST$/,
+    except: /node:internal\/deps\/undici/, // the boundary of a form, which process/http.ts replaces
     action: "generated real random bytes",
     remedy: "Use Math.random or the global crypto.getRandomValues, and generate keys before simulate().",
   },

@@ -207,7 +207,15 @@ function urlParts(url: string): http.RequestOptions {
 }
 
 async function messageOf(message: Request | Response): Promise<Message> {
-  return { headers: [...message.headers], body: Buffer.from(await message.arrayBuffer()).toString("latin1") };
+  const headers = new Headers(message.headers);
+  const body = Buffer.from(await message.arrayBuffer()).toString("latin1");
+  // Node chooses the boundary of a form with real random bytes. Its replacement has the same length.
+  const type = headers.get("content-type") ?? "";
+  const boundary = /^multipart\/form-data; boundary=(-+formdata-undici-\d+)$/.exec(type)?.[1];
+  if (boundary === undefined) return { headers: [...headers], body };
+  const fixed = boundary.replaceAll(/\d/g, "0");
+  headers.set("content-type", type.replace(boundary, fixed));
+  return { headers: [...headers], body: body.replaceAll(boundary, fixed) };
 }
 
 function bytesOf(body: string): Buffer<ArrayBuffer> | null {
