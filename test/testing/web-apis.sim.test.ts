@@ -1,5 +1,6 @@
 // Tests that keelson/testing either simulates Node's web APIs and helpers as Node runs them, or names them in an error.
 import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
 import { openAsBlob, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { test } from "node:test";
@@ -66,3 +67,22 @@ test("a blob's stream can be cancelled, or read into a buffer", () =>
     const read = async () => Buffer.from((await reader.read(new Uint8Array(2))).value ?? []).toString();
     assert.deepEqual([await read(), await read(), await read()], ["ab", "c", ""]);
   }));
+
+test("AbortSignal.any behaves as it does outside a simulation", async () => {
+  const observe = (): readonly unknown[] => {
+    const events: unknown[] = [];
+    const source = new AbortController();
+    source.signal.addEventListener("abort", (event) => {
+      events.push("source", combined.aborted);
+      event.stopImmediatePropagation();
+    });
+    const combined = AbortSignal.any([source.signal]);
+    combined.addEventListener("abort", () => events.push("combined", combined.reason));
+    events.push(getEventListeners(source.signal, "abort").length);
+    source.abort("why");
+    assert.throws(() => AbortSignal.any([undefined as never]), TypeError);
+    return events;
+  };
+  const real = observe();
+  await simulate({ seeds: 1 }, () => assert.deepEqual(observe(), real));
+});

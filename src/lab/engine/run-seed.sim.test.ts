@@ -488,6 +488,8 @@ test("a run with open watches, timers and combined signals does not leak memory"
     kept = new WeakRef(run);
     const signal = AbortSignal.any([outside.signal, AbortSignal.timeout(60_000)]);
     signal.addEventListener("abort", () => run.fail(new Error("aborted")));
+    signal.addEventListener("abort", () => run.fail(new Error("aborted")), { capture: true });
+    signal.onabort = () => run.fail(new Error("aborted"));
     await run.client().watch("key", { signal }).ready();
   });
   await passes(() => undefined);

@@ -1,9 +1,9 @@
 // Node's timers in virtual time: the global ones, those of `node:timers` and `node:timers/promises`, and those of
 // AbortSignal.
 import { AsyncResource } from "node:async_hooks";
+import { getEventListeners } from "node:events";
 import { inspect, promisify } from "node:util";
 import type { Timer } from "../../../base/index.ts";
-import { LinkedAbort } from "../../../client/internal/index.ts";
 import { currentIncarnation, type Incarnation, TURN_MS } from "../incarnation.ts";
 import type { Patches } from "./patches.ts";
 
@@ -67,15 +67,17 @@ export function replaceTimers(patches: Patches): void {
     return controller.signal;
   });
   // Node retains a combined signal while it has a listener, which would keep the whole run in memory.
-  patches.replaceInSimulation(AbortSignal, "any", (incarnation, signals: Iterable<AbortSignal>) => {
-    const linked = new LinkedAbort([...signals]);
-    if (!linked.signal.aborted)
-      linked.signal.addEventListener(
-        "abort",
-        incarnation.onDeath(() => linked.unlink()),
-      );
-    return linked.signal;
+  patches.wrap(AbortSignal, "any", (original) => (...args) => {
+    const signal = original.apply(AbortSignal, args) as AbortSignal;
+    const forget = signal.aborted ? undefined : currentIncarnation()?.onDeath(() => removeListeners(signal));
+    if (forget !== undefined) signal.addEventListener("abort", forget);
+    return signal;
   });
+}
+
+function removeListeners(signal: AbortSignal): void {
+  for (const listener of getEventListeners(signal, "abort"))
+    for (const capture of [false, true]) signal.removeEventListener("abort", listener as () => void, { capture });
 }
 
 function normalizeDelay(given: unknown): number {
