@@ -22,9 +22,7 @@ const LOADING_FLAG = /^--(import|require|(experimental-)?loader|conditions|env-f
 
 export function failureReport(seed: number, { first, shrunk, traceFile }: FailedSeed): Error {
   const error = shrunk.failure?.error;
-  const [headline, ...details] = String(Object(error).message || errorText(error))
-    .trimEnd()
-    .split("\n");
+  const [headline, ...details] = messageLines(error);
   const { steps, otherFaults, caveat } = storyOf(shrunk);
   const lines = [
     `seed ${seed} fails: ${headline}`,
@@ -38,6 +36,18 @@ export function failureReport(seed: number, { first, shrunk, traceFile }: Failed
     traceFile === undefined ? `replay, with a trace: ${commandForSeed(seed)}` : traceAdvice(traceFile),
   ];
   return new Error(reportText(lines), { cause: error });
+}
+
+export function shrinkingNote(seed: number, { failure }: Outcome): string {
+  const [headline, ...details] = messageLines(failure?.error);
+  const advice = "Shrinking the failure, which can take minutes. If the test times out first, raise its timeout.";
+  return reportText([`seed ${seed} fails: ${headline}`, ...shortened(details), advice, ""]);
+}
+
+function messageLines(error: unknown): readonly string[] {
+  return String(Object(error).message || errorText(error))
+    .trimEnd()
+    .split("\n");
 }
 
 export function nondeterminismReport(seed: number, first: Outcome, second: Outcome): Error {

@@ -125,3 +125,24 @@ test("a report warns when a short key may match the error message by accident", 
   assert.match(await reportOf("a job ran twice", apps), /use the key "a", which may match the error by accident/);
   assert.doesNotMatch(await reportOf('"a" is wrong', apps), /by accident/);
 });
+
+test("the seed and its failure are printed before the first run of shrinking", async (t) => {
+  const events: string[] = [];
+  t.mock.method(process.stderr, "write", (text: string) => events.push(text) > 0);
+  const simulation = simulate({ firstSeed: 7 }, async (sim) => {
+    events.push("run");
+    sim.app("w", async ({ client }) => {
+      for (;;)
+        await client.put("beat", "1").then(
+          () => sleep(500),
+          () => undefined,
+        );
+    });
+    await sim.chaos(10_000, ["crash"]);
+    throw new Error("broken");
+  });
+  await assert.rejects(simulation, /seed 7 fails: broken/);
+  const printedAt = events.findIndex((event) => event.startsWith("seed 7 fails: broken\nShrinking"));
+  // The second run checks that the failure repeats.
+  assert.deepEqual([printedAt, events[3]], [2, "run"]);
+});
