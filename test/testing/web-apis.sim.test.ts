@@ -1,8 +1,9 @@
 // Tests that keelson/testing either simulates Node's web APIs and helpers as Node runs them, or names them in an error.
 import assert from "node:assert/strict";
-import { getEventListeners } from "node:events";
+import { getEventListeners, once } from "node:events";
 import { openAsBlob, readFileSync } from "node:fs";
 import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import util from "node:util";
 import { locks } from "node:worker_threads";
@@ -85,4 +86,26 @@ test("AbortSignal.any behaves as it does outside a simulation", async () => {
   };
   const real = observe();
   await simulate({ seeds: 1 }, () => assert.deepEqual(observe(), real));
+});
+
+test("a server reports its address, its connections and its closing as it does outside a simulation", async () => {
+  const observe = async (): Promise<readonly unknown[]> => {
+    const events: unknown[] = [];
+    const server = createServer(async (_, response) => {
+      events.push(await util.promisify(server.getConnections.bind(server))());
+      server.close((error) => events.push("closed", error));
+      events.push(server.listening, server.address());
+      setTimeout(() => response.setHeader("connection", "close").end(() => events.push("sent")), 1);
+    });
+    for (let round = 0; round < 2; round++) {
+      await once(server.listen(0, "127.0.0.1").unref().ref(), "listening");
+      const { port, ...address } = server.address() as AddressInfo;
+      events.push(server.listening, address);
+      await Promise.all([once(server, "close"), fetch(`http://127.0.0.1:${port}/`)]);
+    }
+    await assert.rejects(server[Symbol.asyncDispose](), { code: "ERR_SERVER_NOT_RUNNING" });
+    return events;
+  };
+  const real = await observe();
+  await simulate({ seeds: 1 }, async () => assert.deepEqual(await observe(), real));
 });

@@ -32,6 +32,15 @@ interface Host {
   answer(request: HttpRequest): Promise<HttpResponse>;
 }
 
+/** Stands in for the listening socket of a server. */
+interface Listener {
+  /** The key in `#hosts`. */
+  readonly address: string;
+  connections: number;
+  /** Set by `server.close`. Completes that call when there are no more connections. */
+  onDrained?: () => void;
+}
+
 const FIRST_FREE_PORT = 40_000;
 
 export class VirtualHttp {
@@ -39,6 +48,8 @@ export class VirtualHttp {
   readonly #log: CallLog;
   /** Services by their names, and the servers of apps by "name:port". */
   readonly #hosts = new Map<string, Host>();
+  /** The servers that are listening, or are waiting for their connections to close. */
+  readonly #listeners = new WeakMap<object, Listener>();
   #nextPort = FIRST_FREE_PORT;
 
   constructor(run: SeedRun, log: CallLog) {
@@ -76,6 +87,15 @@ export class VirtualHttp {
           return owner !== undefined && this instanceof http.Server
             ? listen(owner, this, args)
             : original.apply(this, args);
+        },
+    );
+    const close = this.#close.bind(this);
+    patches.wrap(
+      net.Server.prototype,
+      "close",
+      (original) =>
+        function (...args) {
+          return close(this as net.Server, args[0], () => original.call(this)) ?? original.apply(this, args);
         },
     );
   }
@@ -126,22 +146,41 @@ export class VirtualHttp {
       owner.nextTurn(() => server.emit("error", error));
       return server;
     }
+    const listener: Listener = { address, connections: 0 };
+    this.#listeners.set(server, listener);
     this.#hosts.set(address, {
       calls: this.#callsTo(owner, true),
-      answer: (request) => sendToServer(server, owner, request),
+      answer: (request) => sendToServer({ server, listener, owner }, request),
     });
-    // Node's methods, such as `address` and `close`, work on this handle.
-    const _handle = {
-      getsockname: (out: object) => void Object.assign(out, { address: "127.0.0.1", family: "IPv4", port }),
-      close: () => this.#hosts.delete(address),
-      ref: () => undefined,
-      unref: () => undefined,
-    };
-    Object.assign(server, { _handle });
+    const isOpen = (): boolean => listener.onDrained === undefined;
+    const method = (value: unknown): PropertyDescriptor => ({ value, configurable: true, writable: true });
+    Object.defineProperties(server, {
+      listening: { get: isOpen, configurable: true },
+      address: method(() => (isOpen() ? { address: "127.0.0.1", family: "IPv4", port } : null)),
+      getConnections: method((done: (error: null, count: number) => void) => {
+        process.nextTick(done, null, listener.connections);
+        return server;
+      }),
+    });
     owner.onDeath(() => owner.runInContext(() => server.removeAllListeners("close").close()));
-    const listener = args.at(-1);
-    if (typeof listener === "function") server.once("listening", listener as () => void);
+    const onListening = args.at(-1);
+    if (typeof onListening === "function") server.once("listening", onListening as () => void);
     owner.nextTurn(() => server.listening && server.emit("listening"));
+    return server;
+  }
+
+  /** Closes a simulated server, and returns undefined for any other. `emitClose` is Node's `close`. */
+  #close(server: net.Server, done: unknown, emitClose: () => void): net.Server | undefined {
+    const listener = this.#listeners.get(server);
+    if (listener === undefined) return undefined;
+    if (typeof done === "function") server.once("close", done as () => void);
+    if (listener.onDrained !== undefined) return server;
+    this.#hosts.delete(listener.address);
+    listener.onDrained = () => {
+      if (this.#listeners.get(server) === listener) this.#listeners.delete(server);
+      emitClose();
+    };
+    if (listener.connections === 0) listener.onDrained();
     return server;
   }
 
@@ -152,20 +191,16 @@ export class VirtualHttp {
 
 /** Passes a request to a server of the calling process, over a connection in memory. */
 async function sendToServer(
-  server: http.Server,
-  owner: Incarnation,
+  { server, listener, owner }: { server: http.Server; listener: Listener; owner: Incarnation },
   { url, method, headers, body }: HttpRequest,
 ): Promise<HttpResponse> {
   const [clientEnd, serverEnd] = duplexPair();
   const close = (): void => owner.runInContext(() => void [clientEnd.destroy(), serverEnd.destroy()]);
   const forgetDeath = owner.onDeath(close);
-  // `server.close` waits for the connections that it counts.
-  const serverInternals = Object(server);
-  serverInternals._connections++;
+  listener.connections++;
   serverEnd.on("close", () => {
     clientEnd.push(null);
-    serverInternals._connections--;
-    if (!owner.isDead) serverInternals._emitCloseIfDrained();
+    if (--listener.connections === 0 && !owner.isDead) listener.onDrained?.();
   });
   const chainableNoop = (): Duplex => serverEnd;
   server.emit(
