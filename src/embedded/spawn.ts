@@ -43,7 +43,7 @@ export function spawnMember(launch: Launch, { file, nodeOptions }: MemberProgram
   assert(!launch.isTemporary || launch.shared === undefined, "a temporary directory is never shared");
   assert(!launch.isRestart || launch.restoreFrom === undefined, "a restart never restores a backup");
   const heap = launch.heapMb === undefined ? [] : [`--max-old-space-size=${launch.heapMb}`];
-  // Without --max-semi-space-size, V8 would grow the member's young generation to 200 MiB.
+  // Without --max-semi-space-size, V8 would grow the member's young generation to 96 MiB.
   // The member ignores the --data-dir argument. It is there to identify the process in the output of `ps`.
   const args = ["--max-semi-space-size=16", ...heap, file, `--data-dir=${launch.dir}`];
   const env = environment();

@@ -39,7 +39,7 @@ const RESPONSE_BYTES = { min: 16 * MIB, max: 128 * MIB };
  */
 const FILE_FACTOR = 3;
 /** V8 adds this share of the old space, for new objects, to a limit that it chose itself. */
-const YOUNG_SHARE = 3 / 64;
+const YOUNG = { share: 3 / 128, bytesMax: 96 * MIB };
 /** New objects take three times the size of a semi-space. */
 const SEMI_SPACES = 3;
 
@@ -177,10 +177,8 @@ export function processLimits(): ProcessLimits {
 function oldSpaceBytes(): number {
   const { heap_size_limit: heapBytes } = getHeapStatistics();
   const semiBytes = spaceFlagBytes("semi");
-  return (
-    spaceFlagBytes("old") ??
-    (semiBytes === undefined ? heapBytes / (1 + YOUNG_SHARE) : heapBytes - SEMI_SPACES * semiBytes)
-  );
+  const defaultYoungBytes = Math.min(heapBytes - heapBytes / (1 + YOUNG.share), YOUNG.bytesMax);
+  return spaceFlagBytes("old") ?? heapBytes - (semiBytes === undefined ? defaultYoungBytes : SEMI_SPACES * semiBytes);
 }
 
 /** --max-old-space-size or --max-semi-space-size, if Node was started with it and applies it. */
