@@ -71,7 +71,7 @@ export function packWrites(commits: readonly (readonly Write[])[]): PackedWrites
  * The thread starts from the source text of this function, so it needs no file: a deployment may delete the package
  * while the member runs. The function therefore must not use other names from this file.
  */
-export function runWriter({ DatabaseSync }: typeof Sqlite): void {
+export function runWriter({ DatabaseSync }: Pick<typeof Sqlite, "DatabaseSync">): void {
   type Statements = Readonly<Record<"put" | "remove", Sqlite.StatementSync>>;
   const { parentPort } = process.getBuiltinModule("node:worker_threads");
   const fs = process.getBuiltinModule("node:fs");
