@@ -13,6 +13,8 @@ function check(options: unknown): void {
 test("a database is temporary only if no option may have been meant as its directory", () => {
   for (const options of [{ dir: undefined }, { dir: null }, { dataDir: undefined }])
     assert.throws(() => check(options), /^TypeError: open: \w+ has no value, so the data would be deleted/);
+  // @ts-expect-error With exactOptionalPropertyTypes, the compiler finds an unset variable too.
+  assert.throws(() => check({ dir: process.env["UNSET"] } satisfies OpenOptions), /dir has no value/);
   for (const options of ["", null, "./data"]) assert.throws(() => check(options), /the options must be an object/);
   for (const options of [{}, { heapMb: undefined }, { dir: "data", dataDir: undefined }]) check(options);
 });
