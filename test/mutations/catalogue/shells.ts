@@ -152,9 +152,8 @@ export const shellBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: WAL,
-        find: "const removed = this.segments.slice(0, obsoleteCount);",
-        replace:
-          "const removed = this.segments.slice(0, Math.min(this.segments.length - 1, this.segmentAfter(compactedIndex) + 1));",
+        find: "const obsoleteCount = this.countObsolete(Math.min(compactedIndex, this.retainedIndex));",
+        replace: "const obsoleteCount = Math.min(this.segments.length - 1, this.segmentAfter(compactedIndex) + 1);",
       },
     ],
     kind: "D",
