@@ -69,6 +69,11 @@ export function closedError(ended: AbortSignal): RpcError {
   return new RpcError("cancelled", ended.reason instanceof RpcError ? ended.reason.message : "the client is closed");
 }
 
+/** Returns the properties with which another error keeps the cause of `error`, if that has one. */
+export function causeOf({ cause }: Error): ErrorOptions {
+  return cause === undefined ? {} : { cause };
+}
+
 /** The classes of failed calls: whether the member certainly did nothing, and whether a retry could succeed. */
 export type FailureMeaning =
   /** The server didn't process the request. */

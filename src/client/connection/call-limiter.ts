@@ -20,10 +20,11 @@
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { onAbort } from "../abort.ts";
 import { is, type OptionRules } from "../arguments.ts";
-import { IndeterminateError, isOutage } from "../errors.ts";
+import { causeOf, IndeterminateError, isOutage } from "../errors.ts";
 import { type Linked, LinkedList } from "../linked-list.ts";
 import { performance } from "../real-time.ts";
 import { startResponseTimer } from "../within.ts";
+import type { Deadline } from "./deadline.ts";
 import { cancellation, QUEUE_TIMEOUT, type Request, STALL_MS } from "./request.ts";
 
 /** A number of calls, and the total size of their requests. */
@@ -34,11 +35,6 @@ export interface Load {
 
 /** Enough to saturate a member, and little enough for the member to complete well within the request timeout. */
 export const IN_FLIGHT_MAX: Readonly<Load> = { calls: 1024, bytes: 32 * 1024 * 1024 };
-/**
- * A request gets at least this fraction of the timeout. After a long outage with a steady stream of new calls, the head
- * of a queue is always about to expire. Without a minimum, no request would last long enough to get a response.
- */
-export const TIMEOUT_FRACTION_MIN = 0.1;
 const PROBE_INTERVAL_MS = 1000;
 /** How often a non-empty queue checks for timeouts. One timer for all calls keeps a large burst cheap. */
 const CHECK_INTERVAL_MS = 50;
@@ -65,15 +61,15 @@ export interface QueueOptions {
   readonly queueSignal?: AbortSignal | undefined;
   /** @internal Called if the call had to wait in the queue, just before it is sent. */
   readonly onDequeued?: (() => void) | undefined;
-  /** @internal What is left of the timeout. Without `timeoutMs`, the timeout still restarts in the queue. */
-  readonly remainingMs?: number | undefined;
+  /** @internal The deadline of a call that has already waited. It replaces `timeoutMs`. */
+  readonly deadline?: Deadline | undefined;
 }
 
 export const QUEUE_OPTIONS: OptionRules<QueueOptions> = {
   skipsQueue: { ...is.flag, isInternal: true },
   queueSignal: { ...is.signal, isInternal: true },
   onDequeued: { ...is.callback, isInternal: true },
-  remainingMs: { ...is.milliseconds, isInternal: true },
+  deadline: { ...is.object, isInternal: true },
 };
 
 export interface LimitedCall extends QueueOptions {
@@ -90,17 +86,12 @@ export interface CallSlot {
   readonly load: Load;
   readonly isLocalRead?: boolean;
   readonly bytes: number;
-  /** What is left of the timeout, if the call has waited in the queue. */
-  readonly remainingMs: number | undefined;
 }
 
 interface Waiter extends Linked<Waiter> {
   readonly call: LimitedCall;
   readonly bytes: number;
-  /** When the call times out, unless the default timeout applies and is restarted. */
-  readonly deadlineMs: number;
-  /** The value of `stalledMs` when the call joined the queue. */
-  readonly stalledBeforeMs: number;
+  readonly deadline: Deadline;
   readonly resolve: (slot: CallSlot) => void;
   readonly reject: (error: unknown) => void;
   readonly stopListening: (() => void) | undefined;
@@ -111,11 +102,6 @@ interface Waiter extends Linked<Waiter> {
 
 interface LocalEntry extends Linked<LocalEntry> {
   readonly waiter: Waiter;
-}
-
-interface LimitedConnection {
-  readonly requestTimeoutMs: number;
-  readonly ended: AbortSignal;
 }
 
 /** A call was cancelled or has timed out in the queue, so it was never sent. */
@@ -148,7 +134,7 @@ export class CallLimiter {
    */
   stalledMs = 0;
   private isMeasuringStall = false;
-  private readonly connection: LimitedConnection;
+  private readonly closed: AbortSignal;
   private readonly waiters = new LinkedList<Waiter>();
   private inFlight: Load = { calls: 0, bytes: 0 };
   /** The local reads among `waiters`, and all local reads in flight. */
@@ -170,8 +156,8 @@ export class CallLimiter {
   private outage: RpcError | undefined;
   private cancelCheck: (() => void) | undefined;
 
-  constructor(connection: LimitedConnection) {
-    this.connection = connection;
+  constructor(closed: AbortSignal) {
+    this.closed = closed;
   }
 
   /** Returns a slot for a request of this size, or undefined if the call must wait for one with `enqueue`. */
@@ -182,21 +168,18 @@ export class CallLimiter {
   }
 
   /** Waits for a slot. Rejects with UnsentError, whose code is "cancelled", or "unavailable" after a timeout. */
-  enqueue(bytes: number, call: LimitedCall): Promise<CallSlot> {
+  enqueue(bytes: number, call: LimitedCall, deadline: Deadline): Promise<CallSlot> {
     const signal = call.queueSignal ?? call.signal;
-    const { ended, requestTimeoutMs } = this.connection;
-    if (ended.aborted || signal?.aborted) return Promise.reject(this.errorFor(call));
+    if (this.closed.aborted || signal?.aborted) return Promise.reject(this.errorFor(call));
     if (this.waiters.first === undefined) this.scheduleCheck();
     void this.measureStall();
-    const deadlineMs = performance.now() + (call.timeoutMs ?? call.remainingMs ?? requestTimeoutMs);
-    this.nextTimeoutMs = Math.min(this.nextTimeoutMs, deadlineMs);
+    this.nextTimeoutMs = Math.min(this.nextTimeoutMs, deadline.timeMs);
     const { promise, resolve, reject } = Promise.withResolvers<CallSlot>();
     const stopListening = signal && onAbort(signal, () => this.fail(waiter));
     const waiter: Waiter = {
       call,
       bytes,
-      deadlineMs,
-      stalledBeforeMs: this.stalledMs,
+      deadline,
       resolve,
       reject,
       stopListening,
@@ -236,7 +219,7 @@ export class CallLimiter {
     this.admitLocalReads();
   }
 
-  /** Rejects all queued calls. Call this after the connection's `ended` signal has been aborted. */
+  /** Rejects all queued calls. Call this after `closed` has been aborted. */
   close(): void {
     while (this.waiters.first !== undefined) this.fail(this.waiters.first);
   }
@@ -245,8 +228,8 @@ export class CallLimiter {
     return calls < this.inFlightMax.calls && bytes < this.inFlightMax.bytes;
   }
 
-  private occupy(load: Load, { call, bytes }: Pick<Waiter, "call" | "bytes">, remainingMs?: number): CallSlot {
-    const slot = { load, isLocalRead: isLocalRead(call), bytes, remainingMs };
+  private occupy(load: Load, { call, bytes }: Pick<Waiter, "call" | "bytes">): CallSlot {
+    const slot = { load, isLocalRead: isLocalRead(call), bytes };
     addLoad(load, 1, bytes);
     if (slot.isLocalRead) addLoad(this.localInFlight, 1, bytes);
     return slot;
@@ -285,19 +268,16 @@ export class CallLimiter {
     this.isMeasuringStall = false;
   }
 
-  private deadlineOf({ call, deadlineMs, stalledBeforeMs }: Waiter): number {
-    if (call.timeoutMs !== undefined) return deadlineMs;
-    const extensionMs = this.stalledMs - stalledBeforeMs;
-    const restartedMs = isLocalRead(call) ? Math.max(this.restartedMs, this.bypassRespondedMs) : this.restartedMs;
-    return Math.max(deadlineMs + extensionMs, restartedMs + this.connection.requestTimeoutMs);
+  /** Returns a queued call's deadline, after reporting the queue's progress to it. */
+  private deadlineOf({ call, deadline }: Waiter): Deadline {
+    deadline.restart(isLocalRead(call) ? Math.max(this.restartedMs, this.bypassRespondedMs) : this.restartedMs);
+    return deadline;
   }
 
   /** Gives a queued call a slot, or rejects the call if it has no time left. */
   private admit(waiter: Waiter, { isProbe = false, isBypass = false } = {}): void {
-    const leftMs = this.deadlineOf(waiter) - performance.now();
-    if (leftMs <= 0) return this.fail(waiter);
-    const minimumMs = waiter.call.timeoutMs === undefined ? TIMEOUT_FRACTION_MIN * this.connection.requestTimeoutMs : 0;
-    const slot = this.occupy(isBypass ? this.bypassing : this.inFlight, waiter, Math.max(leftMs, minimumMs));
+    if (!this.deadlineOf(waiter).tryDequeue()) return this.fail(waiter);
+    const slot = this.occupy(isBypass ? this.bypassing : this.inFlight, waiter);
     if (isProbe) this.probes.add(slot);
     this.remove(waiter);
     waiter.call.onDequeued?.();
@@ -313,8 +293,9 @@ export class CallLimiter {
   }
 
   private errorFor({ queueSignal, signal }: LimitedCall): UnsentError {
-    const cancelled = cancellation({ closed: this.connection.ended, signal: queueSignal ?? signal });
-    if (cancelled !== undefined) return new UnsentError(cancelled.code, cancelled.message);
+    const cancelled = cancellation({ closed: this.closed, signal: queueSignal ?? signal });
+    if (cancelled !== undefined)
+      return Object.assign(new UnsentError(cancelled.code, cancelled.message), causeOf(cancelled));
     const cause = this.outage === undefined ? "" : `; an earlier call failed with: ${this.outage.message}`;
     return new UnsentError("unavailable", `${QUEUE_TIMEOUT}, so it can be retried${cause}`);
   }
@@ -347,7 +328,7 @@ export class CallLimiter {
   private failExpired(nowMs: number): void {
     this.nextTimeoutMs = Number.POSITIVE_INFINITY;
     for (let waiter = this.waiters.first; waiter !== undefined; waiter = waiter.next) {
-      const deadlineMs = this.deadlineOf(waiter);
+      const deadlineMs = this.deadlineOf(waiter).timeMs;
       if (deadlineMs <= nowMs) this.fail(waiter);
       else this.nextTimeoutMs = Math.min(this.nextTimeoutMs, deadlineMs);
     }

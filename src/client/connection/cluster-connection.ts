@@ -34,6 +34,7 @@ import { CallLimiter, type CallSlot, isLimited, QUEUE_OPTIONS } from "./call-lim
 import { type Cleanup, type CleanupId, CleanupRetries } from "./cleanup-retries.ts";
 import { type CallOptions, Connection } from "./connection.ts";
 import { type ClientOptions, type ConnectionOptions, connectionOptionsOf, msOf } from "./connection-options.ts";
+import { Deadline } from "./deadline.ts";
 import { isSameTarget, type MemberLink } from "./dial.ts";
 import { FeatureSupport } from "./feature-support.ts";
 import { LeaseIds } from "./lease-ids.ts";
@@ -43,13 +44,14 @@ import { PickFirst } from "./pick-first.ts";
 import { isRelease, ReleaseOrder } from "./release-order.ts";
 import { openStream, type Request, sendWithRetries } from "./request.ts";
 import { headersOf } from "./request-headers.ts";
-import { type Credentials, SignIn, type Token } from "./sign-in.ts";
+import { type Credentials, LOGIN_TIMEOUT, SignIn, type Token } from "./sign-in.ts";
+import { type CallTrace, traced } from "./tracing.ts";
 import { UnsentWrites } from "./unsent-writes.ts";
 
 export type RequestOptions = CallOptions &
-  Pick<Request, "onUnknown" | "onSent" | "onMemberLeft" | "isBackground"> & {
-    /** How long the call has already waited. The part in which no member was reachable counts as dialing. */
-    readonly waitedMs?: number;
+  Pick<Request, "onUnknown" | "onSent" | "onMemberLeft" | "isBackground" | "trace"> & {
+    /** Only serves to identify the call in errors. */
+    readonly key?: Uint8Array | undefined;
   };
 
 /** `ClusterConnection.duplex` and `ClusterConnection.answers` describe these options. */
@@ -115,9 +117,10 @@ export class ClusterConnection extends Connection {
   readonly holderName: string | undefined;
   /** The simulation to whose cluster this connection is redirected, or undefined if it is not redirected. */
   readonly simulatedIn: Environment | undefined;
+  readonly #end = new AbortController();
   /** Shared by all calls, leases and watchers of this connection. */
   readonly limiters = {
-    calls: new CallLimiter(this),
+    calls: new CallLimiter(this.#end.signal),
     renewals: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
     watches: new ConcurrencyLimiter(CONCURRENCY_LIMITS),
   };
@@ -142,7 +145,6 @@ export class ClusterConnection extends Connection {
   readonly #signIn: SignIn | undefined;
   /** Separate from `#signIn`, because the process must stay alive while an ordinary call waits for a token. */
   readonly #backgroundSignIn: SignIn | undefined;
-  readonly #end = new AbortController();
   /** Why the latest attempt of any call has failed, unless a leader has responded since. */
   #obstacle: RpcError | undefined;
   readonly #onObstacle = (error: RpcError | undefined): void => {
@@ -277,13 +279,14 @@ export class ClusterConnection extends Connection {
 
   /**
    * Like `unary`, but takes the method's path ("/package.Service/Method") and an encoded request, and
-   * resolves with the encoded response. `options.key` only serves to identify the call in errors.
+   * resolves with the encoded response.
    */
-  async request(
-    path: string,
-    message: Uint8Array,
-    options: RequestOptions & { readonly key?: Uint8Array | undefined },
-  ): Promise<Uint8Array> {
+  request(path: string, message: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
+    return traced(path, (trace) => this.#request(path, message, options, trace));
+  }
+
+  async #request(path: string, message: Uint8Array, options: RequestOptions, trace?: CallTrace): Promise<Uint8Array> {
+    const deadline = options.deadline ?? new Deadline(this, options.timeoutMs);
     const { calls } = this.limiters;
     let slot: CallSlot | undefined;
     let failure: RpcError | undefined;
@@ -292,18 +295,18 @@ export class ClusterConnection extends Connection {
     const onSent = options.onSent ?? (delaysReleases ? this.unsentWrites.add() : undefined);
     try {
       if (isLimited(path, options))
-        slot = calls.tryAcquire(message.length, options) ?? (await calls.enqueue(message.length, options));
-      const remainingMs = slot?.remainingMs ?? options.remainingMs;
+        slot = calls.tryAcquire(message.length, options) ?? (await calls.enqueue(message.length, options, deadline));
       // If the token is rejected, `withToken` calls this again. `earlier` is then the error of a previous attempt that
       // may have been applied, if there was one.
       const call = (metadata: CallOptions["metadata"], earlier?: IndeterminateError) =>
-        this.#send(this.#requestOf(path, message, { ...options, metadata, remainingMs, onSent }), earlier);
+        this.#send(this.#requestOf(path, message, { ...options, metadata, deadline, onSent, trace }), earlier);
       const signIn = options.isBackground ? this.#backgroundSignIn : this.#signIn;
       if (!signIn) return await call(options.metadata);
-      return await signIn.withToken(options, call);
+      return await signIn.withToken({ ...options, deadline }, call);
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       failure = labelWithCall(this.#withObstacle(error), describeCall(path, options.key));
+      Error.captureStackTrace(failure); // it may have been created in a timer, far from the application's code
       throw failure;
     } finally {
       onSent?.();
@@ -365,7 +368,7 @@ export class ClusterConnection extends Connection {
   async #fetchVersion(link: StreamLink): Promise<string | undefined> {
     const { status } = Maintenance.method;
     const token = this.token(); // the token that `metadata` will contain
-    const metadata = await this.#signIn?.metadata({});
+    const metadata = await this.#signIn?.metadata({ deadline: new Deadline(this) });
     const request = this.#requestOf(pathOf(status), new Uint8Array(0), {
       kind: "read",
       requireLeader: false,
@@ -397,9 +400,15 @@ export class ClusterConnection extends Connection {
     method: DescMethodBiDiStreaming<I, O> | DescMethodServerStreaming<I, O>,
     { owesAnswer = false, isDownload = false, bypass: useSecondConnection = false, ...options }: StreamOptions,
   ): Promise<{ readonly stream: CallStream<MessageShape<I>, MessageShape<O>>; readonly link: MemberLink }> {
-    const metadata = (await this.#signIn?.metadata(options)) ?? options.metadata;
+    const deadline = new Deadline(this, options.timeoutMs);
+    const metadata = (await this.#signIn?.metadata({ ...options, deadline })) ?? options.metadata;
     // Opening a stream sends only headers, so it has no message and counts as a read.
-    const request = this.#requestOf(pathOf(method), new Uint8Array(0), { ...options, metadata, kind: "read" });
+    const request = this.#requestOf(pathOf(method), new Uint8Array(0), {
+      ...options,
+      metadata,
+      deadline,
+      kind: "read",
+    });
     const codec = {
       encode: (message: MessageShape<I>) => toBinary(method.input, message),
       decode: (bytes: Uint8Array) => fromBinary(method.output, bytes),
@@ -420,9 +429,10 @@ export class ClusterConnection extends Connection {
     return fromBinary(authenticate.output, await this.#send(request)).token;
   }
 
-  /** Adds the last known obstacle to the error of an aborted call, whose signal is often a timeout. */
+  /** Adds the last known obstacle to an error that has no reason of its own. An abort is often a timeout. */
   #withObstacle(error: RpcError): RpcError {
-    if (error.code !== "cancelled" || this.#obstacle === undefined || this.ended.aborted) return error;
+    const lacksReason = error.code === "cancelled" || error.message === LOGIN_TIMEOUT;
+    if (!lacksReason || this.#obstacle === undefined || this.ended.aborted) return error;
     return copyOf(error, `${error.message}; the client's last attempt failed with: ${this.#obstacle.message}`);
   }
 
@@ -431,26 +441,24 @@ export class ClusterConnection extends Connection {
   }
 
   #requestOf(path: string, message: Uint8Array, options: RequestOptions): Request {
-    const nowMs = performance.now();
-    const deadlineMs = nowMs + (options.remainingMs ?? options.timeoutMs ?? this.requestTimeoutMs);
-    const { calls } = this.limiters;
-    const dialedMs = Math.min(options.waitedMs ?? 0, this.#members.unreachableForMs);
+    const { deadline = new Deadline(this) } = options;
+    // While a release waited for earlier writes, they were dialing for it.
+    const dialedMs = isRelease(path) ? Math.min(deadline.elapsedMs, this.#members.unreachableForMs) : 0;
     const dialMs = Math.max(0, this.#dialTimeoutMs - dialedMs);
-    const stalledBeforeMs = calls.stalledMs;
     return {
       path,
       message,
       kind: options.kind,
       requireLeader: options.requireLeader ?? true,
       metadata: options.metadata,
-      dialDeadlineMs: Math.min(deadlineMs, nowMs + dialMs),
-      deadlineMs,
-      extensionMs: options.timeoutMs === undefined ? () => calls.stalledMs - stalledBeforeMs : undefined,
+      dialDeadlineMs: Math.min(deadline.timeMs, performance.now() + dialMs),
+      deadline,
+      trace: options.trace,
       signal: options.signal,
       onUnknown: options.onUnknown,
       onSent: options.onSent,
       onMemberLeft: options.onMemberLeft ?? options.onSent,
-      onNoLeader: calls.markStuck,
+      onNoLeader: this.limiters.calls.markStuck,
       onObstacle: this.#onObstacle,
       isBackground: options.isBackground,
       closed: this.#end.signal,

@@ -1,5 +1,5 @@
 // The client's options, and their validation.
-import { checkOptions, is, isObject, type OptionRules, rule } from "../arguments.ts";
+import { checkOptions, checkValue, is, isObject, type OptionRules, rule } from "../arguments.ts";
 import { EndpointError } from "../endpoint.ts";
 import type { TlsOptions } from "../tls/tls-options.ts";
 import type { Dialer } from "./network.ts";
@@ -51,7 +51,7 @@ export interface ClientOptions extends Omit<ConnectionOptions, "endpoints"> {
 const METHOD = "new Client";
 
 const CLIENT_OPTIONS: OptionRules<ClientOptions> = {
-  endpoints: rule('"host:port" or a list of such strings', (value) => [value].flat().every(is.text.accepts)),
+  endpoints: rule('"host:port" or a list of such strings', (value) => is.text.accepts(value) || Array.isArray(value)),
   tls: rule("an object { ca, cert, key }", (value) => isObject(value) || typeof value === "boolean"),
   credentials: rule("an object { user, password }", isObject),
   dialTimeoutMs: is.milliseconds,
@@ -79,6 +79,8 @@ const TLS_OPTIONS: OptionRules<TlsOptions> = {
 export function connectionOptionsOf(given: ClientOptions | ClientOptions["endpoints"] = []): ConnectionOptions {
   const options: ClientOptions =
     typeof given === "string" || Array.isArray(given) ? { endpoints: given } : (given as ClientOptions);
+  if (Array.isArray(options?.endpoints))
+    for (const one of options.endpoints) checkValue(METHOD, "each endpoint", one, is.text);
   checkOptions<ClientOptions>(METHOD, options, CLIENT_OPTIONS);
   const { endpoints, tls, credentials, dialer, holderName } = options;
   if (!endpoints?.length) {

@@ -1,5 +1,5 @@
 // A staggered race of attempts, as in Happy Eyeballs (RFC 8305): the first success wins.
-import { LinkedAbort, UNNEEDED } from "../abort.ts";
+import { LinkedAbort, onAbort, UNNEEDED } from "../abort.ts";
 import { clearTimeout, setTimeout } from "../real-time.ts";
 import type { Background } from "../within.ts";
 
@@ -48,15 +48,12 @@ export function firstOf<T extends Destroyable>(
   };
   const end = (settle: () => void): void => {
     clearTimeout(timer);
-    signal.removeEventListener("abort", giveUp);
     settle();
     race.abort(UNNEEDED);
   };
   const giveUp = (): void => end(() => reject(new AggregateError(errors)));
+  onAbort(race.signal, giveUp);
   if (signal.aborted || tries.length === 0) giveUp();
-  else {
-    signal.addEventListener("abort", giveUp, { once: true });
-    startNext();
-  }
+  else startNext();
   return promise;
 }

@@ -21,7 +21,7 @@ test("if the retry backoff exceeds the deadline, a call fails with the last atte
     kind: "read",
     requireLeader: false,
     dialDeadlineMs: 1000,
-    deadlineMs: 1000,
+    deadline: { timeMs: 1000 },
     closed: new AbortController().signal,
   });
   await assert.rejects(sent, { message: "the proxy answered 502" });
@@ -44,7 +44,7 @@ test("a write stays indeterminate even if its retry was definitely not applied",
     kind: "idempotent write",
     requireLeader: false,
     dialDeadlineMs: 1000,
-    deadlineMs: 1000,
+    deadline: { timeMs: 1000 },
     closed: new AbortController().signal,
   });
   await assert.rejects(sent, IndeterminateError);

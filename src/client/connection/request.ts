@@ -16,6 +16,7 @@ import { onAbort } from "../abort.ts";
 import { environment } from "../environment.ts";
 import { errorNameOf, etcdTextOf } from "../error-names.ts";
 import {
+  causeOf,
   closedError,
   IndeterminateError,
   leavesMember,
@@ -28,9 +29,11 @@ import { UNANSWERED_MS_MAX } from "../grpc/unanswered-calls.ts";
 import type { CallOutcome } from "../grpc/unary-call.ts";
 import { performance } from "../real-time.ts";
 import { type Background, startResponseTimer, TIMER_MS_MAX, within } from "../within.ts";
+import type { Deadline } from "./deadline.ts";
 import type { MemberLink } from "./dial.ts";
 import type { PickFirst } from "./pick-first.ts";
 import { headersOf } from "./request-headers.ts";
+import type { CallTrace } from "./tracing.ts";
 
 export interface Request extends Background {
   /** The gRPC method path: "/package.Service/Method". */
@@ -43,10 +46,8 @@ export interface Request extends Background {
   readonly isUrgent?: boolean | undefined;
   /** The deadline for reaching a member, as a `performance.now` timestamp. */
   readonly dialDeadlineMs: number;
-  /** The deadline for the whole call, including retries, on the same clock. */
-  readonly deadlineMs: number;
-  /** Returns the time by which the deadline has been postponed so far (see `CallLimiter.stalledMs`). */
-  readonly extensionMs?: (() => number) | undefined;
+  readonly deadline: Pick<Deadline, "timeMs">;
+  readonly trace?: CallTrace | undefined;
   /** The caller's signal. */
   readonly signal?: AbortSignal | undefined;
   /** Called after each attempt whose outcome is unknown. */
@@ -117,8 +118,9 @@ export async function sendWithRetries(
     if (meaning === "unknown") request.onUnknown?.();
     if (meaning === "not-now") refusal = error;
     if (errorNameOf(error) === "no-leader") request.onNoLeader?.();
-    if (meaning === "unknown" && kind !== "read") indeterminate = new IndeterminateError(error.code, error.message);
-    const deadlineMs = deadlineOf(request);
+    if (meaning === "unknown" && kind !== "read")
+      indeterminate = Object.assign(new IndeterminateError(error.code, error.message), causeOf(error));
+    const deadlineMs = request.deadline.timeMs;
     const isUnsafeToRetry = meaning === "unknown" && kind === "write";
     const isFinal = isUnsafeToRetry || nowMs >= deadlineMs || error.code === "cancelled";
     if (isFinal) throw indeterminate ?? error;
@@ -129,7 +131,7 @@ export async function sendWithRetries(
     await pause(tries, request);
     // Stop if the backoff has reached the deadline. Another attempt would time out and hide the real error.
     const backoffEndMs = Math.max(nowMs + pauseMs(tries), performance.now());
-    if (backoffEndMs >= deadlineOf(request)) throw indeterminate ?? cancellation(request) ?? error;
+    if (backoffEndMs >= request.deadline.timeMs) throw indeterminate ?? cancellation(request) ?? error;
   }
 }
 
@@ -206,7 +208,7 @@ async function waitForLink(
   const beganMs = performance.now();
   const dialTimeoutMs = request.dialDeadlineMs - beganMs;
   // The dial timeout is for a cluster that can't be reached, not for one that is busy.
-  let giveUpAtMs = members.wasReachedSince(beganMs) ? deadlineOf(request) : request.dialDeadlineMs;
+  let giveUpAtMs = members.wasReachedSince(beganMs) ? request.deadline.timeMs : request.dialDeadlineMs;
   let unreachable: UnreachableError | undefined;
   let failedSearches = 0;
   while (linkFor(members, request) === undefined) {
@@ -226,7 +228,7 @@ async function waitForLink(
     // Remember the error, because the next search may not finish before the timeout.
     unreachable = failure ?? unreachable;
     const nowMs = performance.now();
-    const deadlineMs = deadlineOf(request);
+    const deadlineMs = request.deadline.timeMs;
     const hasStalled = nowMs - giveUpAtMs > STALL_MS;
     if (members.wasReachedSince(beganMs)) giveUpAtMs = deadlineMs;
     else if (hasStalled) giveUpAtMs = Math.min(deadlineMs, nowMs + dialTimeoutMs);
@@ -254,7 +256,8 @@ async function waitForLink(
  * the request when it resumes.
  */
 function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request): Promise<CallOutcome> {
-  const { kind, signal, message, onMemberLeft, path, requireLeader, metadata } = request;
+  const { kind, signal, message, onMemberLeft, path, requireLeader, metadata, trace } = request;
+  if (trace !== undefined) Object.assign(trace, { endpoint: endpoint.authority, attempts: trace.attempts + 1 });
   const headers = headersOf({ endpoint, path, requireLeader, metadata });
   environment?.sending(channel.socket, path);
   return new Promise((resolve) => {
@@ -272,14 +275,14 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
     };
     const stopListening = signal && onAbort(signal, () => stop(CANCELLED));
     const startTimer = ({ isRepeatable }: { readonly isRepeatable: boolean }): (() => void) | undefined => {
-      const deadlineMs = deadlineOf(request);
+      const deadlineMs = request.deadline.timeMs;
       const waitMs = attemptTimeoutMs(deadlineMs - performance.now(), { isRepeatable });
       if (waitMs > TIMER_MS_MAX) return undefined; // too long for a timer, so wait indefinitely
       const onTimeout = (): void => {
         // If the response has started to arrive, give it all the remaining time. A large response on a slow network
         // would take just as long from another member.
         if (isRepeatable && stream.hasResponse) cancelTimer = startTimer({ isRepeatable: false });
-        else if (deadlineOf(request) > deadlineMs) cancelTimer = startTimer({ isRepeatable });
+        else if (request.deadline.timeMs > deadlineMs) cancelTimer = startTimer({ isRepeatable });
         else stop(TIMED_OUT);
       };
       return startResponseTimer(waitMs, onTimeout, request);
@@ -287,10 +290,6 @@ function attempt({ channel, endpoint, isOnlyOne }: MemberLink, request: Request)
     const hasOtherAddress = !isOnlyOne;
     let cancelTimer = startTimer({ isRepeatable: isSafeToResend && hasOtherAddress });
   });
-}
-
-function deadlineOf({ deadlineMs, extensionMs }: Request): number {
-  return deadlineMs + (extensionMs?.() ?? 0);
 }
 
 /** Returns the timeout of one attempt in milliseconds. A retryable request leaves time to try another member. */
@@ -308,11 +307,12 @@ function throwIfCancelled(request: Request, indeterminate: IndeterminateError | 
 /** Returns the error for a call whose client is closed or whose signal is aborted, and otherwise undefined. */
 export function cancellation({ closed, signal }: Pick<Request, "closed" | "signal">): RpcError | undefined {
   if (closed.aborted) return closedError(closed);
-  return signal?.aborted === true ? new RpcError("cancelled", "the call was aborted by its signal") : undefined;
+  if (!signal?.aborted) return undefined;
+  return Object.assign(new RpcError("cancelled", "the call was aborted by its signal"), { cause: signal.reason });
 }
 
 /** Sleeps for the backoff after `tries` failed attempts. A cancellation or the deadline ends the sleep early. */
-async function pause(tries: number, request: Request, deadlineMs = deadlineOf(request)): Promise<void> {
+async function pause(tries: number, request: Request, deadlineMs = request.deadline.timeMs): Promise<void> {
   const { signal, closed, isBackground } = request;
   if (tries < BACKOFF_FROM_TRIES) return;
   const endMs = Math.min(deadlineMs, performance.now() + pauseMs(tries));

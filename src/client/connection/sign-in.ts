@@ -6,7 +6,11 @@
 import { RpcError } from "../../protocol/etcd/index.ts";
 import { type ErrorName, errorNameOf } from "../error-names.ts";
 import { IndeterminateError } from "../errors.ts";
-import { within } from "../within.ts";
+import { performance } from "../real-time.ts";
+import { type Background, within } from "../within.ts";
+import { UnsentError } from "./call-limiter.ts";
+import type { Deadline } from "./deadline.ts";
+import { QUEUE_TIMEOUT } from "./request.ts";
 
 /** The name and password of a user, as created with `keelson user` or `client.auth.addUser`. */
 export interface Credentials {
@@ -19,7 +23,8 @@ export type Token = Promise<string | undefined>;
 
 type Metadata = Readonly<Record<string, string>> | undefined;
 
-interface CallContext {
+interface CallContext extends Background {
+  readonly deadline: Deadline;
   readonly metadata?: Metadata;
   /** Ends this call's wait for the token. The call then rejects as cancelled, before anything is sent. */
   readonly signal?: AbortSignal | undefined;
@@ -28,11 +33,15 @@ interface CallContext {
 /** The errors with which members reject a missing or invalid token. */
 const TOKEN_ERRORS: readonly ErrorName[] = ["invalid-token", "old-auth-revision", "empty-user"];
 
+export const LOGIN_TIMEOUT = `${QUEUE_TIMEOUT}, because it waited for a login`;
+
 export class SignIn {
   readonly #authenticate: () => Promise<string>;
   #token: Token | undefined;
   /** The latest Token that resolved with undefined because authentication was disabled. */
   #absentToken: Token | undefined;
+  /** The latest Token that has resolved. */
+  #receivedToken: Token | undefined;
   #lastMetadata: Metadata;
 
   constructor(authenticate: () => Promise<string>) {
@@ -49,7 +58,7 @@ export class SignIn {
   ): Promise<Answer> {
     const token = this.current();
     try {
-      return await call(await addToken(context, token));
+      return await call(await this.metadata(context, token));
     } catch (error) {
       if (!this.discardTokenIfRejected(error, token)) throw error;
       // If a rejection follows an attempt with an unknown outcome, that attempt's error is the rejection's `cause`.
@@ -60,9 +69,10 @@ export class SignIn {
     }
   }
 
-  /** Returns the context's metadata with the current token added. */
-  metadata(context: CallContext): Promise<Metadata> {
-    return addToken(context, this.current());
+  /** Waits for the token, and adds it to the metadata. Adds nothing if authentication is disabled or `signal` aborts. */
+  async metadata(context: CallContext, pending = this.current()): Promise<Metadata> {
+    const token = await (pending === this.#receivedToken ? pending : waitForToken(context, pending));
+    return token === undefined ? context.metadata : { ...context.metadata, token };
   }
 
   /**
@@ -99,6 +109,7 @@ export class SignIn {
       throw error;
     });
     const remember = (text: string | undefined): void => {
+      this.#receivedToken = token;
       this.#lastMetadata = text === undefined ? undefined : { token: text };
     };
     token.then(remember, () => undefined); // the calls that wait for it report the error
@@ -107,8 +118,12 @@ export class SignIn {
   }
 }
 
-/** Waits for the token, and adds it to the metadata. Adds nothing if authentication is disabled or `signal` aborts. */
-async function addToken({ metadata, signal }: CallContext, pending: Token): Promise<Metadata> {
-  const token = await (signal ? within(pending, { timeMs: Number.POSITIVE_INFINITY, signals: [signal] }) : pending);
-  return token === undefined ? metadata : { ...metadata, token };
+async function waitForToken({ deadline, signal, isBackground }: CallContext, pending: Token): Token {
+  const received = pending.then((text) => ({ text }));
+  do {
+    const token = await within(received, { timeMs: deadline.timeMs, signals: [signal], isBackground });
+    if (token !== undefined) deadline.restart(performance.now());
+    if (token !== undefined || signal?.aborted) return token?.text;
+  } while (performance.now() < deadline.timeMs);
+  throw new UnsentError("unavailable", LOGIN_TIMEOUT);
 }

@@ -26,8 +26,7 @@ test("during an outage, each call in a key queue fails at its own timeout, and u
   using staged = stage();
   const { time, join, pass } = staged;
   const hang = (turn: QueueTurn) =>
-    turn.ask(async (timeoutMs = TIMEOUT_MS) => {
-      const endMs = time.nowMs + timeoutMs;
+    turn.ask(async ({ timeMs: endMs }) => {
       await pass(0);
       await pass(0);
       time.nowMs = endMs;
@@ -46,10 +45,10 @@ test("during an outage, each call in a key queue fails at its own timeout, and u
 
 test("a key queue does not time out while it receives responses, including rejections", async () => {
   using staged = stage();
-  const { queues, join, pass } = staged;
+  const { time, queues, join, pass } = staged;
   const slow = (at: number) => (turn: QueueTurn) =>
-    turn.ask(async (timeoutMs) => {
-      assert.equal(timeoutMs, undefined);
+    turn.ask(async ({ timeMs }) => {
+      assert.equal(timeMs, time.nowMs + TIMEOUT_MS);
       await pass(TIMEOUT_MS - 1);
       if (at < 3) throw new RpcError("permission-denied", "denied");
       return "done";
@@ -62,9 +61,9 @@ test("a key queue does not time out while it receives responses, including rejec
 
 test("a key queue's timeout excludes the time between requests, even if a call is cancelled meanwhile", async () => {
   using staged = stage();
-  const { join, pass } = staged;
+  const { time, join, pass } = staged;
   const cancel = new AbortController();
-  const ask = (turn: QueueTurn) => turn.ask(async (timeoutMs) => timeoutMs ?? "all");
+  const ask = (turn: QueueTurn) => turn.ask(async ({ timeMs }) => timeMs - time.nowMs);
   const thinking = join(async (turn) => {
     await ask(turn);
     cancel.abort();
@@ -74,15 +73,15 @@ test("a key queue's timeout excludes the time between requests, even if a call i
   const cancelled = join((turn) => turn.ask(() => Promise.reject(new RpcError("cancelled", ""))), cancel.signal);
   const waiting = join(ask);
   await assert.rejects(cancelled, { code: "cancelled" });
-  assert.deepEqual(await Promise.all([thinking, waiting]), ["all", "all"]);
+  assert.deepEqual(await Promise.all([thinking, waiting]), [TIMEOUT_MS, TIMEOUT_MS]);
 });
 
 test("a call that is about to expire gets enough time for a response", async () => {
   using staged = stage();
-  const { join, pass } = staged;
+  const { time, join, pass } = staged;
   const fail = () => pass(TIMEOUT_MS - 1).then(() => Promise.reject(new RpcError("unavailable", "no leader")));
   const first = join((turn) => turn.ask(fail));
-  const second = join((turn) => turn.ask(async (timeoutMs) => timeoutMs));
+  const second = join((turn) => turn.ask(async ({ timeMs }) => timeMs - time.nowMs));
   await assert.rejects(first);
   assert.equal(await second, TIMEOUT_MS / 10);
 });
