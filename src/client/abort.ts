@@ -3,6 +3,7 @@
 // Node keeps the listeners of a signal in a list, and walks it to add or remove one: 10,000 waiters cost 100 million
 // steps. `AbortSignal.any` walks all dependent signals whenever one of them is collected. So a signal gets a single
 // listener here, and its waiters are kept in a set.
+import { RpcError } from "../protocol/etcd/index.ts";
 
 /**
  * The abort reason for work that is no longer needed. It is shared because `abort()` without a reason creates a new
@@ -34,6 +35,47 @@ export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   return () => {
     if (waiters.delete(listener) && waiters.size === 0) signal.removeEventListener("abort", waiters.notify);
   };
+}
+
+type Iteration<T> = AsyncGenerator<T, void, undefined>;
+
+/**
+ * Calls `stop` as soon as a consumer leaves the generator. A generator's own `return` and `throw` wait behind a pending
+ * `next`, so a cancelled stream would stay open until its next item.
+ */
+export function stopOnLeave<T>(generator: Iteration<T>, stop: () => void): Iteration<T> {
+  for (const name of ["return", "throw"] as const) {
+    const leave = generator[name].bind(generator);
+    generator[name] = (value: undefined) => {
+      stop();
+      return leave(value);
+    };
+  }
+  return generator;
+}
+
+/** Runs `generate` with a signal that follows `signal`, and is also aborted when the consumer leaves. */
+export function abortOnLeave<T>(
+  signal: AbortSignal | undefined,
+  generate: (signal: AbortSignal) => Iteration<T>,
+): Iteration<T> {
+  let end: LinkedAbort | undefined;
+  let hasLeft = false;
+  async function* run(): Iteration<T> {
+    end = new LinkedAbort([signal]);
+    try {
+      yield* generate(end.signal);
+    } catch (error) {
+      // A `next` that was pending when the consumer left ends normally.
+      if (!(hasLeft && error instanceof RpcError && error.code === "cancelled")) throw error;
+    } finally {
+      end.unlink();
+    }
+  }
+  return stopOnLeave(run(), () => {
+    hasLeft = true;
+    end?.abort(UNNEEDED);
+  });
 }
 
 /** Patches `aborted`, `reason` and `throwIfAborted` to call `check` first, so that `check` can abort the signal. */

@@ -1,6 +1,7 @@
 // The RPCs of etcd's Maintenance service.
 
 import { Maintenance, type SnapshotResponse } from "../protocol/etcd/proto/index.ts";
+import { abortOnLeave } from "./abort.ts";
 import { checkValue, type Identified, idOf, is, signalOf } from "./arguments.ts";
 import type { ClusterConnection } from "./connection/cluster-connection.ts";
 import type { Cancellable } from "./connection/connection.ts";
@@ -111,7 +112,7 @@ export class MaintenanceCalls {
    * @throws RpcError if the member rejects the request, or the transfer is interrupted.
    */
   snapshot(options: Cancellable = {}): AsyncGenerator<SnapshotResponse, void, undefined> {
-    return this.#snapshot(signalOf("maintenance.snapshot", options));
+    return abortOnLeave(signalOf("maintenance.snapshot", options), (signal) => this.#snapshot(signal));
   }
 
   /** Streams the snapshot, and retries once if the auth token is rejected before the first chunk. */

@@ -51,6 +51,8 @@ export function withAdvice(error: RpcError, addition: string): RpcError {
   return error;
 }
 
+export const OVERTAKEN_ADVICE = "a compaction has overtaken this iteration; start it again, or keep more history";
+
 /** Reports excessive nesting as etcd's "too many operations" error, because each level counts as an operation. */
 function nestedTooDeeply(depthText: string): RpcError {
   const remedy = "flatten it: each level counts towards the members' --max-txn-ops (default: 128)";

@@ -1,6 +1,5 @@
 // Runs a duty: the application's callback for `client.elect` or `client.once`. It runs while the client has exclusive
 // ownership, in the form of a lock or of the marker key that `once` creates.
-import { getEventListeners } from "node:events";
 import { checkBeforeReads, LinkedAbort } from "../abort.ts";
 import type { Comparison } from "../kv/txn.ts";
 
@@ -24,14 +23,6 @@ export interface Turn {
 /** The callback that `client.elect` or `client.once` runs. */
 export type Duty<T> = (turn: Turn) => T | Promise<T>;
 
-/** The signals of the duties that have seen their abort. */
-const seenAborts = new WeakSet<AbortSignal>();
-
-/** Whether the duty has read its signal after the abort, or was listening to it then. If so, it may have stopped early. */
-export function hasSeenAbort({ signal }: Turn): boolean {
-  return seenAborts.has(signal);
-}
-
 /**
  * Calls `duty` with a signal that is aborted when either `lost` or the caller's `signal` is. The caller is responsible
  * for acquiring and releasing ownership.
@@ -44,24 +35,10 @@ export async function runDuty<T>(
   const stop = new LinkedAbort([lost, signal]);
   // Reading `lost.aborted` checks the lease deadline against the clock (see lease-expiry.ts). Do that whenever the duty
   // reads its own signal, because an abort listener alone would miss an expiry during an event-loop stall.
-  checkBeforeReads(stop.signal, () => {
-    if (lost.aborted || signal?.aborted) seenAborts.add(stop.signal);
-  });
-  // This listener runs first, before any `once` listeners of the duty are removed.
-  stop.signal.addEventListener("abort", () => {
-    if (getEventListeners(stop.signal, "abort").length > 1 || hasDependents(stop.signal)) seenAborts.add(stop.signal);
-  });
+  checkBeforeReads(stop.signal, () => void lost.aborted);
   try {
     return await duty({ signal: stop.signal, revision, held });
   } finally {
     stop.unlink();
   }
-}
-
-/** Whether the signal was passed to `AbortSignal.any`, which adds no listener. Node has no public way to tell. */
-function hasDependents(signal: AbortSignal): boolean {
-  const dependents = Object.getOwnPropertySymbols(signal).find(
-    ({ description }) => description === "kDependantSignals",
-  );
-  return dependents !== undefined && Reflect.get(signal, dependents) !== undefined;
 }

@@ -1,10 +1,10 @@
 // Runs a leader task (the "duty") in one process at a time, with failover to another process.
 //
 // It uses a Lock rather than a Leadership, because only a Lock provides the `held` condition that the task receives.
-import { RpcError } from "../../protocol/etcd/index.ts";
+import type { RpcError } from "../../protocol/etcd/index.ts";
 import { checkOptions, checkValue, is } from "../arguments.ts";
 import { type Duty, runDuty, type Turn } from "./duty.ts";
-import { LOCK_OPTIONS, type LockOptions } from "./lock.ts";
+import { LOCK_OPTIONS, type LockOptions, lostLockError } from "./lock.ts";
 import type { RecipeClient } from "./recipe-client.ts";
 import { retryThroughOutages, throwIfEnded } from "./retry.ts";
 
@@ -20,22 +20,32 @@ export interface ElectOptions extends LockOptions {
 }
 
 export const ELECT_TTL_SECONDS = 15;
+const RETURNED_LATE = "client.elect: the task returned after its lock was lost (to lead again, throw instead)";
 
 /** See `Client.elect`. */
 export async function elect<T>(client: RecipeClient, name: string, duty: Duty<T>, options: ElectOptions): Promise<T> {
   checkValue("client.elect", "the name", name, is.bytes);
   checkValue("client.elect", "the callback", duty, is.callback);
   checkOptions("client.elect", options, LOCK_OPTIONS);
-  const run = async (turn: Turn) => ({ value: await duty(turn), turn, wasLost: turn.signal.aborted });
-  const { value, turn, wasLost } = await lead(client, name, run, options);
-  if (!wasLost) return value;
-  // Resolving would take this instance out of the election unnoticed. Leading again would surprise a task that returns
-  // in order to exit, and would repeat a task that blocks the event loop endlessly.
-  throw lostLockError("client.elect: the task returned after its lock was lost; to lead again, throw instead", turn);
+  const run = async (turn: Turn) => outcomeOf(await duty(turn), turn, RETURNED_LATE);
+  // If the task returns after a lost lock, resolving would take this instance out of the election unnoticed. Leading
+  // again would surprise a task that returns in order to exit, and would repeat a blocking task endlessly.
+  return resultOf(await lead(client, name, run, options), client, options.signal);
 }
 
-export function lostLockError(message: string, { signal }: Turn): RpcError {
-  return Object.assign(new RpcError("failed-precondition", message), { cause: signal.reason });
+/** The result of a duty that has finished, or the reason why its call must end without one. */
+export type Outcome<T> = { readonly value: T } | { readonly error: RpcError };
+
+/** Call this as soon as a duty has returned. If its signal is aborted, it may have stopped early, or overlapped another. */
+export function outcomeOf<T>(value: T, { signal }: Turn, problem: string): Outcome<T> {
+  return signal.aborted ? { error: lostLockError(problem, signal) } : { value };
+}
+
+/** Returns the duty's value, or throws. The caller's own cancellation takes precedence over a lost lock. */
+export function resultOf<T>(outcome: Outcome<T>, client: RecipeClient, signal: AbortSignal | undefined): T {
+  if ("value" in outcome) return outcome.value;
+  throwIfEnded(client, signal);
+  throw outcome.error;
 }
 
 /**
@@ -50,9 +60,7 @@ export async function lead<T>(client: RecipeClient, name: string, duty: Duty<T>,
     try {
       throwIfEnded(client, signal);
       lock.lost.throwIfAborted(); // the process may have been paused since the lock was granted
-      const value = await runDuty(duty, lock, signal);
-      throwIfEnded(client, signal);
-      return value;
+      return await runDuty(duty, lock, signal);
     } catch (error) {
       throwIfEnded(client, signal);
       // If the lock was lost, ignore the error and compete for the lock again.

@@ -1,14 +1,13 @@
 // Decides what a run of a "rerun" job means for its call of `once`: the job has finished, must run again, or has failed.
-import type { RpcError } from "../../protocol/etcd/index.ts";
 import { clearInterval, performance, setInterval } from "../real-time.ts";
-import { type Duty, hasSeenAbort, type Turn } from "./duty.ts";
-import { lostLockError } from "./elect.ts";
-
-/** The result of a finished job, or the reason why the call must end although the job has not finished. */
-export type Outcome<T> = { readonly value: T } | { readonly error: RpcError };
+import type { Duty, Turn } from "./duty.ts";
+import { type Outcome, outcomeOf } from "./elect.ts";
+import { lostLockError } from "./lock.ts";
 
 /** A job that blocks the event loop for about a TTL loses its lock in every run, so repeating it would never end. */
 const BLOCKED_RUNS_MAX = 3;
+const RETURNED_LATE =
+  "client.once: the job returned after its lock was lost, so it is not recorded (to run it again, throw instead)";
 const SAMPLE_MS = 500;
 const BLOCKED_MS_MIN = 2 * SAMPLE_MS;
 
@@ -35,14 +34,11 @@ export class Rerun<T> {
     };
     const timer = setInterval(sample, SAMPLE_MS).unref();
     try {
-      const value = await job(turn);
-      if (!hasSeenAbort(turn)) return { value };
-      const problem = "the job returned after it saw that its lock was lost, so it is not recorded";
-      return { error: lostLockError(`client.once: ${problem}; to run it again, throw instead`, turn) };
+      return outcomeOf(await job(turn), turn, RETURNED_LATE);
     } catch (error) {
       if (!turn.signal.aborted || !sample() || ++this.#blockedRuns < BLOCKED_RUNS_MAX) throw error;
-      const problem = `the job lost its lock in ${BLOCKED_RUNS_MAX} runs in which the event loop was blocked`;
-      return { error: lostLockError(`client.once: ${problem}; raise ttlSeconds`, turn) };
+      const problem = `client.once: the job lost its lock in ${BLOCKED_RUNS_MAX} runs while the process was blocked`;
+      return { error: lostLockError(problem, turn.signal) };
     } finally {
       clearInterval(timer);
     }

@@ -176,7 +176,7 @@ export interface JobCall {
   readonly mode: "skip" | "rerun";
   /** The number of times that this call started the job. */
   runs: number;
-  /** Whether the call settled in a run without faults, with its client still open. This includes cancelled calls. */
+  /** Whether the call settled in a run without faults, with its client open, and its job was not told to stop. */
   isUndisturbed: boolean;
   /** Whether the call's result guarantees that the job's key exists. */
   mustBeRecorded: boolean;

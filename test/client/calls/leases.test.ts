@@ -29,7 +29,9 @@ test("a lease with a TTL of many years is renewed without a timer overflow", asy
   process.on("warning", (warning) => warnings.push(warning));
   const end = new AbortController();
   const askedMs = performance.now() - (ttlSeconds * 1000) / 2; // more than a third of the TTL has passed
-  for await (const { TTL } of renewals(connection, { id: 5n, ttlSeconds, askedMs, signal: end.signal })) {
+  for await (const {
+    response: { TTL },
+  } of renewals(connection, { id: 5n, ttlSeconds, askedMs, signal: end.signal })) {
     assert.equal(TTL, BigInt(ttlSeconds));
     end.abort();
   }

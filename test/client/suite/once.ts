@@ -80,17 +80,20 @@ export function portableOnceTests(start: () => Promise<Backend>): void {
     const [client, key] = [backend.client(), "once/taken-over"];
     const options = { ifInterrupted: "rerun", keepSeconds: Number.POSITIVE_INFINITY } as const;
     const queue = async () => (await client.get(`${key}#once/`, { prefix: true, sortBy: "create" })).kvs;
-    const first = await client.once(
+    let seen: unknown;
+    const first = client.once(
       key,
-      async ({ held }) => {
+      async ({ held, signal }) => {
         const second = backend.client().once(key, job, options);
         await eventually("the second caller waits", async () => (await queue()).length === 2);
         await client.revokeLease((await queue())[0]?.lease ?? 0n);
-        return [await second, await holds(client, held)];
+        seen = [await second, await holds(client, held)];
+        await eventually("the job is told to stop", () => signal.aborted);
       },
       options,
     );
-    assert.deepEqual(first, { ran: true, value: [RAN, false] });
+    await assert.rejects(first, { code: "failed-precondition" });
+    assert.deepEqual(seen, [RAN, false]);
   });
 }
 

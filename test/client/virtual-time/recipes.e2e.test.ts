@@ -224,10 +224,11 @@ describe("once, rerun", () => {
         const [cancel, reason] = [new AbortController(), new Error("enough")];
         const cancelInOutage = (): void => {
           void stage.sleep(outageMs).then(program.cutOff());
-          cancel.abort(reason);
+          void stage.sleep(1).then(() => cancel.abort(reason));
         };
         const beganMs = stage.nowMs;
-        await assert.rejects(program.client.once(key, cancelInOutage, { ...RERUN, signal: cancel.signal }), reason);
+        const call = program.client.once(key, cancelInOutage, { ...RERUN, signal: cancel.signal });
+        await (key === "recorded" ? call : assert.rejects(call, reason));
         if (key === "recorded") assert.deepEqual(await stage.other.once(key, never, RERUN), NOT_RUN);
         else assert.deepEqual(gapsOf([beganMs, ...program.timesOf("LeaseRevoke"), stage.nowMs], 500), [5000, 5000]);
       }
@@ -240,9 +241,11 @@ describe("once, rerun", () => {
       let runs = 0;
       const deposed = async (): Promise<number> => {
         if (++runs > 1) return runs;
-        await stage.other.delete("k#once/", { prefix: true });
-        await stage.sleep(5000); // the client notices the loss, but the job does not
-        stage.onNextWrite(() => Promise.reject(new RpcError("resource-exhausted", "etcdserver: too many requests")));
+        stage.onNextWrite(async () => {
+          await stage.other.delete("k#once/", { prefix: true });
+          await stage.sleep(1000); // the client notices the loss
+          throw new RpcError("resource-exhausted", "etcdserver: too many requests");
+        });
         return runs;
       };
       assert.deepEqual(await stage.program().client.once("k", deposed, RERUN), { ran: true, value: 1 });

@@ -5,7 +5,7 @@ import { abortOf, type Stage, testOnStage } from "./stage.ts";
 
 type Job = (signal: AbortSignal, stage: Stage) => Promise<unknown>;
 
-const STOPPING_JOBS: Record<string, Job> = {
+const JOBS: Record<string, Job> = {
   "polls its signal": (signal, stage) => stage.until(() => signal.aborted),
   "polls the reason": (signal, stage) => stage.until(() => signal.reason !== undefined),
   "catches throwIfAborted": (signal, stage) =>
@@ -14,19 +14,17 @@ const STOPPING_JOBS: Record<string, Job> = {
   "sets onabort": (signal) => new Promise((resolve) => (signal.onabort = resolve)),
   "listens to a derived signal": (signal) => abortOf(AbortSignal.any([signal])),
   "catches an aborted call": (signal, { other }) => other.lock("busy", { signal }).catch(() => undefined),
-};
-
-const FINISHING_JOBS: Record<string, Job> = {
+  "derives a signal after the abort": (signal, stage) =>
+    stage.sleep(5000).then(() => AbortSignal.any([signal]).aborted),
   "ignores its signal": (_, stage) => stage.sleep(5000),
   "checks its signal before its last step": (signal, stage) => signal.throwIfAborted() ?? stage.sleep(5000),
   "passed its signal to an earlier call": (signal, stage) =>
     stage.other.put("k", "v", { signal }).then(() => stage.sleep(5000)),
 };
 
-for (const [kind, job] of Object.entries({ ...STOPPING_JOBS, ...FINISHING_JOBS })) {
-  const isRecorded = kind in FINISHING_JOBS;
+for (const [kind, job] of Object.entries(JOBS)) {
   for (const event of ["a shutdown", "the loss of its lock"]) {
-    testOnStage(`after ${event}, a "rerun" job that ${kind} is ${isRecorded ? "" : "not "}recorded`, async (stage) => {
+    testOnStage(`after ${event}, a "rerun" job that ${kind} is not recorded`, async (stage) => {
       const { client } = stage.program();
       await client.lock("busy");
       const shutdown = new AbortController();
@@ -44,8 +42,8 @@ for (const [kind, job] of Object.entries({ ...STOPPING_JOBS, ...FINISHING_JOBS }
       await stage.sleep(2000);
       if (event === "a shutdown") shutdown.abort(new Error("shutdown"));
       else await stage.other.delete("job#once/", { prefix: true });
-      assert.equal(await outcome, event === "a shutdown" ? "shutdown" : isRecorded || "failed-precondition");
-      assert.deepEqual([runs, (await stage.other.get("job")).count], [1, Number(isRecorded)]);
+      assert.equal(await outcome, event === "a shutdown" ? "shutdown" : "failed-precondition");
+      assert.deepEqual([runs, (await stage.other.get("job")).count], [1, 0]);
     });
   }
 }

@@ -109,7 +109,11 @@ const CLIENT: Rows<Client> = {
     withExpiry: EXPIRING,
     signal,
   },
-  transaction: { call: by("overlaps", "overlapping reads see one revision"), signal: CANCELLED_WRITE },
+  transaction: {
+    call: by("overlaps", "overlapping reads see one revision"),
+    when: inTest("virtual-time/lost-locks.test.ts", "a transaction with `when` commits only while its condition holds"),
+    signal: CANCELLED_WRITE,
+  },
   txn: { call: KEYS, when: by("key-values", "a caller finds the state that it made"), do: KEYS, otherwise: KEYS },
   compact: {
     call: by("operator", "a caller finds the state that it made"),

@@ -1,4 +1,5 @@
 // The workload for `once`: callers race to run the job of the current period, and some are shut down at a random time.
+import type { Turn } from "../../../client/index.ts";
 import type { JobCall } from "../evidence.ts";
 import { SHARED_PREFIX } from "../users.ts";
 import { type Actor, runConcurrently, stagger } from "./actor.ts";
@@ -11,6 +12,8 @@ const KEEP_SECONDS = [1000, Number.POSITIVE_INFINITY];
 const SHUTDOWN_MS_MAX = 60;
 /** The errors that a valid write can get, and that `once` does not retry. */
 const FINAL_CODES = ["resource-exhausted", "data-loss", "unauthenticated"];
+const LOST = ["failed-precondition"] as const;
+const CLOSED = ["cancelled"] as const;
 
 export async function jobOnce(actor: Actor): Promise<void> {
   const { stage, random } = actor;
@@ -33,11 +36,13 @@ async function callJob(actor: Actor, key: string, mode: JobCall["mode"]): Promis
   const when = random.pick(["never", "in the job", "at any time"] as const);
   if (when === "at any time") void run.sleep(random.integer({ from: 0, to: SHUTDOWN_MS_MAX })).then(shutDown);
   let finishedAt = Number.NEGATIVE_INFINITY;
-  const job = async (): Promise<void> => {
+  let wasStopped = false;
+  const job = async (turn: Turn): Promise<void> => {
     call.runs++;
     if (when === "in the job") shutDown();
     await stagger(actor);
-    finishedAt = run.nowMs;
+    wasStopped = mode === "rerun" && turn.signal.aborted;
+    if (!wasStopped) finishedAt = run.nowMs;
     counts[signal.aborted ? "jobs finished during a shutdown" : "jobs finished"]++;
   };
   const options = {
@@ -49,12 +54,12 @@ async function callJob(actor: Actor, key: string, mode: JobCall["mode"]): Promis
   };
   try {
     call.mustBeRecorded = (await client.once(key, job, options)).ran;
+    stage.expectEqual("whether a job that was told to stop counts as run", wasStopped, false);
   } catch (error) {
-    // A cancelled call must still record the finished job, unless the request timed out or was rejected.
+    // A cancelled call must still record a job that had finished before, unless the request timed out or was rejected.
     const wasRefused = stage.evidence.failures.some(({ at, code }) => at >= finishedAt && FINAL_CODES.includes(code));
     if (error === signal.reason) call.mustBeRecorded = run.nowMs - finishedAt < app.requestTimeoutMs && !wasRefused;
-    else if (temporaryClient === undefined) stage.noteError(error);
-    else stage.noteError(error, "cancelled");
+    else stage.noteError(error, ...(wasStopped ? LOST : []), ...(temporaryClient === undefined ? [] : CLOSED));
   }
-  call.isUndisturbed = plan.isFaultFree && temporaryClient === undefined;
+  call.isUndisturbed = plan.isFaultFree && temporaryClient === undefined && !wasStopped;
 }

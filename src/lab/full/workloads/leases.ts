@@ -83,9 +83,9 @@ export async function lockOnce(actor: Actor): Promise<void> {
   else if (random.chance(0.3)) await contendWithElect(actor);
   else if (random.chance(0.5)) await Promise.all([contend(actor), contend(actor)]);
   else {
-    const nested = client.lock(`${LOCK_NAME}/${app.name}`, { ttlSeconds: randomTtl(actor) }, () => {
+    const nested = client.lock(`${LOCK_NAME}/${app.name}`, { ttlSeconds: randomTtl(actor) }, ({ signal }) => {
       stage.counts["nested locks acquired"]++;
-      return contend(actor);
+      return signal.aborted ? undefined : contend(actor);
     });
     await stage.tryCall(nested, ...lossCodes(actor));
   }
