@@ -143,3 +143,24 @@ test("under random faults, the rate limit recipe admits no more than its limit",
     await sim.sleep(75_000);
     assert.equal(await status(), 200);
   }));
+
+test("the registration recipe registers again after an outage, a pause and random faults", () => {
+  const file = writeEdited(codeBlock("docs/use/client.md", "Register an instance"), [
+    [/\/\/ At shutdown:(.*)/s, 'process.on("SIGTERM", async () => { $1 process.exit(0); });'],
+  ]);
+  return simulate(seedRange(2), async (sim) => {
+    const isRegistered = async () => (await sim.client().getKey("workers/1")) !== undefined;
+    sim.app("worker", file);
+    for (const disturb of [
+      () => breakQuorum(sim, 12_000),
+      () => sim.inflict({ kind: "pause", target: "worker", ms: 12_000 }),
+      () => sim.chaos(20_000),
+    ]) {
+      await sim.sleep(2000);
+      assert(await isRegistered());
+      await disturb();
+      await sim.sleep(45_000);
+    }
+    assert(await isRegistered());
+  });
+});
