@@ -5,6 +5,7 @@ import { TraceFile } from "../course/log/index.ts";
 import type { FailedCheck, TraceEvent } from "../lab/trace/index.ts";
 import { writeStderr } from "../platform/terminal/index.ts";
 import { ConfigError } from "./flags.ts";
+import { requireOutput } from "./output-file.ts";
 
 type WriteEvent = (event: TraceEvent) => void;
 
@@ -57,7 +58,13 @@ class RunTrace implements Disposable {
   }
 }
 
+/** Throws ConfigError unless a trace may be written to `file`. */
+export function requireTraceOutput(file: string): void {
+  requireOutput(file, { flag: "--trace", kinds: ["a trace"], createsDirectory: true });
+}
+
 function openTrace(file: string): TraceFile {
+  requireTraceOutput(file);
   try {
     return new TraceFile(file);
   } catch (error) {

@@ -33,7 +33,7 @@ for (const [name, args, message] of [
   [
     "an unwritable report path",
     [config, "--report", "json=/dev/null/a.json"],
-    /--report \/dev\/null\/a\.json: directory \/dev\/null/,
+    /--report \/dev\/null\/a\.json: ENOTDIR/,
   ],
   ["a replica that does not exist", [config, "--replica", "./no-such"], /--replica: there is no file "\.\/no-such"/],
   [

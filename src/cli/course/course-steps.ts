@@ -12,7 +12,7 @@ import { manualPage, packageVersion, programName } from "../package.ts";
 import { Checklist } from "./checklist.ts";
 import { finishRuns, killReplicasOnSignals, SEEDS } from "./course.ts";
 import { findReplica, replicaOption } from "./find-replica.ts";
-import { type ReportRequest, reportOption, requireDirectory, requireWritable } from "./report-flag.ts";
+import { type ReportRequest, reportOption, requireDirectory, requireReportOutputs } from "./report-flag.ts";
 
 interface StepsFlags {
   readonly replica?: string;
@@ -78,7 +78,7 @@ async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
     throw new ConfigError(`--protocol ${protocol} needs your node's command, such as --replica "python3 raft.py"`);
   const { command, notice } = findReplica(flags.replica, { isGraded: reports.length > 0 });
   requireDirectory("--out", flags.out);
-  for (const { file } of reports) requireWritable("--report", file);
+  requireReportOutputs(reports, { json: "a report of keelson course steps" });
   killReplicasOnSignals();
   failWhenOutputIsClosed();
   const seed = String(flags.seed ?? randomInt(1_000_000_000));

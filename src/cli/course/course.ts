@@ -9,6 +9,7 @@ import {
   killAllReplicas,
   type LoadedCourseConfig,
   ProgressDisplay,
+  planRuns,
   type ReplicaCommand,
   type ReportedRun,
   type RunResult,
@@ -21,10 +22,11 @@ import { integer } from "../flags.ts";
 import { manualPage, packageVersion, programName } from "../package.ts";
 import { shardBaseOption, shardOption } from "../shard-flags.ts";
 import { showSite, tracesIn } from "../site/index.ts";
+import { requireTraceOutput } from "../traced-run.ts";
 import { loadConfigs } from "./course-configs.ts";
 import { type CourseShardFlags, openShard, recordResult, requireShardable } from "./course-shard.ts";
 import { findReplica, replicaOption } from "./find-replica.ts";
-import { reportOption, requireDirectory, requireWritable } from "./report-flag.ts";
+import { reportOption, requireDirectory, requireReportOutputs } from "./report-flag.ts";
 
 interface CourseOptions extends CourseShardFlags {
   readonly replica?: string;
@@ -101,8 +103,8 @@ async function runCourse(names: readonly string[], options: CourseOptions): Prom
   const isGraded = reports.length > 0 || options.shard !== undefined;
   const { command, notice } = findReplica(options.replica, { isGraded });
   requireDirectory("--out", options.out);
-  for (const { file } of reports) requireWritable("--report", file);
-  if (options.trace !== undefined) requireWritable("--trace", options.trace);
+  requireReportOutputs(reports, { json: "a report of keelson course" });
+  if (options.trace !== undefined) requireTraceOutput(options.trace);
   const shard = openShard(options, { configs, replica: command.text });
   killReplicasOnSignals();
   failWhenOutputIsClosed();
@@ -156,7 +158,7 @@ export async function runConfigs(
   { seed, repeat = 1, jobs = 1, out, trace, lenient = false, display, isDue, onResult }: RunOptions,
 ): Promise<readonly RunResult[]> {
   const randomSeed = randomInt(1_000_000_000);
-  return runCampaign({
+  const campaign = {
     plan: configs.map((loaded) => ({
       ...loaded,
       seeds: seedsFrom(seed ?? loaded.config.seed ?? randomSeed, repeat),
@@ -171,7 +173,10 @@ export async function runConfigs(
     display,
     isDue,
     onResult,
-  });
+  };
+  // With several runs, the names of the traces contain the seeds.
+  for (const { traceFile } of planRuns(campaign)) if (traceFile !== undefined) requireTraceOutput(traceFile);
+  return runCampaign(campaign);
 }
 
 /** Kills all replicas when this process exits or is interrupted. */

@@ -1,10 +1,11 @@
 // The flag --report FORMAT=FILE, and the checks of the paths that a command will write to.
-import { accessSync, constants, existsSync, mkdirSync, statSync } from "node:fs";
-import path from "node:path";
+import { accessSync, constants, mkdirSync } from "node:fs";
 import { InvalidArgumentError, Option } from "commander";
 import { messageOf } from "../../base/index.ts";
 import { REPORT_FORMATS, type ReportFormat } from "../../course/report/index.ts";
+import type { OutputKind } from "../../lab/trace/index.ts";
 import { ConfigError } from "../flags.ts";
+import { requireOutput } from "../output-file.ts";
 
 export interface ReportRequest {
   readonly format: ReportFormat;
@@ -31,11 +32,14 @@ function isReportFormat(text: string): text is ReportFormat {
   return Object.hasOwn(REPORT_FORMATS, text);
 }
 
-/** Reports a bad path before the runs instead of after them. Creates missing directories. */
-export function requireWritable(flag: string, file: string): void {
-  if (file === "") throw new ConfigError(`${flag}: the file name is empty`);
-  requireDirectory(`${flag} ${file}: directory`, path.dirname(path.resolve(file)));
-  if (existsSync(file) && statSync(file).isDirectory()) throw new ConfigError(`${flag} ${file}: this is a directory`);
+/** Throws ConfigError unless every report may be written. `json` is the kind of the command's JSON report. */
+export function requireReportOutputs(
+  reports: readonly ReportRequest[],
+  { json, inputs = [] }: { readonly json: OutputKind; readonly inputs?: readonly string[] },
+): void {
+  const kinds = { json, junit: "a JUnit report", gradescope: "a Gradescope report" } as const;
+  for (const { format, file } of reports)
+    requireOutput(file, { flag: "--report", kinds: [kinds[format]], inputs, createsDirectory: true });
 }
 
 /** Creates the directory if it is missing. */

@@ -17,7 +17,7 @@ export function rejectWrongKind(file: string, expected: ExpectedFile): void {
 }
 
 /** Returns undefined for a file that is unreadable, and for a pipe, which can be read only once. */
-function readHead(file: string): Buffer | undefined {
+export function readHead(file: string): Buffer | undefined {
   try {
     if (!statSync(file).isFile()) return undefined;
     const buffer = Buffer.alloc(FILE_HEAD_BYTES);

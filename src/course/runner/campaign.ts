@@ -116,7 +116,8 @@ async function executeRun(
   return result;
 }
 
-function planRuns({
+/** Lists a campaign's runs with their output paths. */
+export function planRuns({
   plan,
   command,
   strict = true,

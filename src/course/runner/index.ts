@@ -4,6 +4,7 @@ export {
   type CourseCampaignOptions,
   type CourseDisplay,
   type LoadedCourseConfig,
+  planRuns,
   runCampaign,
   seedsFrom,
 } from "./campaign.ts";

@@ -22,6 +22,7 @@ export {
   type ReportedJob,
   readReportToResume,
   reportedJob,
+  requireNoUnfinishedCampaign,
   resumeStateOf,
 } from "./report.ts";
 export { compareExecutions, prepareJob, type SimulateSystem, type SystemTable } from "./run-task.ts";

@@ -158,6 +158,23 @@ export function readReportToResume(
   return report;
 }
 
+/** Throws ReportError if `file` holds an interrupted campaign, whose results a new report would discard. */
+export function requireNoUnfinishedCampaign(file: string): void {
+  if (!hasContent(file)) return;
+  let report: CampaignReport;
+  try {
+    report = parseReport(file);
+  } catch (error) {
+    // A damaged report cannot be resumed.
+    if (error instanceof ReportError) return;
+    throw error;
+  }
+  const hasStoppedAsAsked = !report.passed && report.command.split(" ").includes("--stop-on-failure");
+  if (!report.interrupted || hasStoppedAsAsked) return;
+  const advice = "continue it with keelson simulate --resume, or delete the file";
+  throw new ReportError(`--report ${file}: this would replace the report of an unfinished batch; ${advice}`);
+}
+
 /** The state to resume an earlier report from. */
 export function resumeStateOf({ totals, seeds, wallMs, shard }: CampaignReport): CampaignState {
   const { samples = [], partlyDone = [] } = shard ?? {};

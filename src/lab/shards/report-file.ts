@@ -1,5 +1,5 @@
 // Report files: JSON that is replaced atomically, and checked when it is read back.
-import { renameSync, statSync, writeFileSync } from "node:fs";
+import { realpathSync, renameSync, statSync, writeFileSync } from "node:fs";
 import type * as z from "zod";
 import { messageOf, parseJsonInput, printable, UsageError } from "../../base/index.ts";
 import { readTextFile } from "../../platform/input/index.ts";
@@ -17,11 +17,15 @@ export interface ReportFile<Report = unknown> {
 
 /**
  * Writes a report atomically: a reader finds the old one or the new one, complete, even after a crash of the machine.
+ * A link, a device or a pipe is written to, and stays in place.
  */
 export function writeReportFile(file: string, report: object): void {
-  const tempFile = `${file}.part`;
-  writeFileSync(tempFile, `${JSON.stringify(report, null, 2)}\n`, { flush: true });
-  renameSync(tempFile, file);
+  const text = `${JSON.stringify(report, null, 2)}\n`;
+  const stats = statSync(file, { throwIfNoEntry: false });
+  if (stats?.isFile() === false) return writeFileSync(file, text);
+  const target = stats === undefined ? file : realpathSync(file);
+  writeFileSync(`${target}.part`, text, { flush: true });
+  renameSync(`${target}.part`, target);
 }
 
 /**

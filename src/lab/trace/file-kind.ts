@@ -1,5 +1,6 @@
 // Recognizes a file by its first bytes, so that a reader can name an intact file of another kind instead of calling it
-// corrupt. This is a heuristic: use it to explain why a file is not accepted, never to accept one.
+// corrupt, and so that an output replaces only a file of its own kind. This is a heuristic: never use it to accept an
+// input.
 import { shellWords } from "../../base/index.ts";
 import { READABLE_VERSIONS } from "./event.ts";
 
@@ -39,7 +40,7 @@ const SIGNATURES: readonly Signature[] = [
   },
   {
     kind: "scenario",
-    pattern: format("scenario"),
+    pattern: new RegExp(`^// Shrunk from seed |${format("scenario").source}`, "s"),
     noun: "a scenario",
     advice: "Open it with: keelson playground FILE, or keelson replay FILE",
   },
@@ -74,7 +75,12 @@ const SIGNATURES: readonly Signature[] = [
     noun: "the state file of a course replica",
     advice: OPEN_RUN,
   },
-  { kind: "other", pattern: /^\{\s*"output":.*"stdout_visibility":/s, noun: "a Gradescope report", advice: OPEN_RUN },
+  {
+    kind: "other",
+    pattern: /^\{\s*"output":.*"stdout_visibility":|^\{\n {2}"output": "[^}]*$/s,
+    noun: "a Gradescope report",
+    advice: OPEN_RUN,
+  },
   { kind: "other", pattern: /^<\?xml[^>]*>\s*<testsuite/, noun: "a JUnit report", advice: OPEN_RUN },
   { kind: "other", pattern: /^<!doctype html/i, noun: "an HTML page", advice: "Open it directly in a browser." },
   { kind: "other", pattern: /^\{"displayTimeUnit":/, noun: "a Perfetto export", advice: "Open it in Perfetto." },
@@ -122,7 +128,7 @@ export function wrongKindText(
   expected: ExpectedFile,
 ): string | undefined {
   const { name, head } = file;
-  const text = String.fromCharCode(...head.subarray(0, FILE_HEAD_BYTES)).replace(/^\xef\xbb\xbf/, "");
+  const text = textOf(head);
   const signature = SIGNATURES.find(({ pattern }) => pattern.test(text)) ?? (LOG.pattern.test(name) ? LOG : undefined);
   if (signature === undefined) return undefined;
   const version = signature.kind === "trace" ? Number(/"version"\s*:\s*(\d+)/.exec(text)?.[1]) : 0;
@@ -132,4 +138,32 @@ export function wrongKindText(
     return `${name} is a trace of a newer Keelson, in format version ${version}. Upgrade Keelson to open it.`;
   const advice = signature.advice?.split("FILE").join(shellWords([name]));
   return `${name} is ${signature.noun}, not ${expected.noun}.${advice === undefined ? "" : ` ${advice}`}`;
+}
+
+/** The kinds of file that commands write, by noun. A file that ends within its kind's first bytes has no signature. */
+const FIRST_BYTES = {
+  "a trace": '{"type":"run","at":0,"format":"keelson-trace"',
+  "a scenario": "// Shrunk from seed ",
+  "a report of keelson simulate": '{\n  "format": "keelson-simulation-report"',
+  "a report of keelson course": '{\n  "format": "keelson-course-report"',
+  "a report of keelson course steps": '{\n  "format": "keelson-steps-report"',
+  "a Gradescope report": '{\n  "output": "',
+  "a JUnit report": '<?xml version="1.0" encoding="UTF-8"?>\n<testsuite',
+  "an HTML page": "<!doctype html",
+  "a Perfetto export": '{"displayTimeUnit":',
+  "a Mermaid diagram": "sequenceDiagram\n",
+  "a ShiViz log": "(?<seconds>",
+} as const;
+
+export type OutputKind = keyof typeof FIRST_BYTES;
+
+/** Returns a noun such as "a history", or undefined if the file is of one of `kinds`, even if it is truncated. */
+export function otherKindOf(head: Uint8Array, kinds: readonly OutputKind[]): string | undefined {
+  const text = textOf(head);
+  const noun = SIGNATURES.find(({ pattern }) => pattern.test(text))?.noun ?? "another kind of file";
+  return kinds.some((kind) => kind === noun || FIRST_BYTES[kind].startsWith(text)) ? undefined : noun;
+}
+
+function textOf(head: Uint8Array): string {
+  return String.fromCharCode(...head.subarray(0, FILE_HEAD_BYTES)).replace(/^\xef\xbb\xbf/, "");
 }

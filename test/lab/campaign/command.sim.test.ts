@@ -230,6 +230,12 @@ test("simulate --exhaustive prints its bounds and the number of explored states"
   assert.match(stdout, /up to 1 timeout,.*\n231 states, .*: no rule is broken/);
 });
 
+test("simulate --exhaustive exits with 3 if --minutes ends the search", () => {
+  const { status, stdout } = simulate("--exhaustive", "--minutes", "0.0001");
+  assert.equal(status, 3, stdout);
+  assert.match(stdout, /stopped before the end/);
+});
+
 test("simulate --config reports the score distribution over many seeds", () => {
   writeFileSync(path.join(directory, "short.json"), JSON.stringify({ ...SHORT, drops: 0.2 }));
   const { status, stdout } = simulate("--config", "short.json", "--seeds", "1..6", "--json");

@@ -117,7 +117,7 @@ for (const [command, words, message] of [
   [mergeCommand, [file("odd.json", text.replace('"events"', '"event"'))], /odd\.json is damaged: totals\.events: /],
   [mergeCommand, [RELEASED, file("course.json", '{"format": "keelson-course-report"}')], /mixed commands: /],
   [mergeCommand, [RELEASED, "--report", `junit=${at("r.xml")}`], /--report junit is for keelson course/],
-  [mergeCommand, [file("own.json", text), "--report", at("own.json")], /is one of the reports to merge/],
+  [mergeCommand, [file("own.json", text), "--report", at("own.json")], /is also an input/],
 ] as const) {
   test(`sharding and merging report a one-line usage error: ${message.source.replaceAll("\\", "")}`, async () => {
     const quiet = command().configureOutput({ outputError: () => {} });

@@ -22,6 +22,7 @@ import { InputError, readText } from "../../../platform/input/index.ts";
 import { StatusLines, writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { ConfigError, integer, type ValueParser } from "../../flags.ts";
+import { requireOutput } from "../../output-file.ts";
 import { manualPage } from "../../package.ts";
 import { writePage } from "../../site/index.ts";
 import { wrongKindOf } from "../wrong-kind.ts";
@@ -104,6 +105,8 @@ Examples:
 async function checkFiles(files: readonly string[], options: CheckOptions): Promise<void> {
   if (files.filter((file) => file === "-").length > 1)
     throw new ConfigError("standard input (-) can be given only once");
+  if (options.html !== undefined)
+    requireOutput(options.html, { flag: "--html", kinds: ["an HTML page"], inputs: files });
   let firstViolation: { readonly name: string; readonly picture: ViolationPicture } | undefined;
   continueWhenOutputIsClosed();
   const statuses: number[] = [];

@@ -4,11 +4,16 @@ import path from "node:path";
 import { Command } from "commander";
 import { printableCopy, shellWords } from "../../../base/index.ts";
 import { asCourseReport, JSON_FORMAT, mergeRuns, REPORT_FORMATS } from "../../../course/report/index.ts";
-import { asCampaignReport, CAMPAIGN_FORMAT, mergeReports } from "../../../lab/campaign/index.ts";
+import {
+  asCampaignReport,
+  CAMPAIGN_FORMAT,
+  mergeReports,
+  requireNoUnfinishedCampaign,
+} from "../../../lab/campaign/index.ts";
 import { mergeError, type ReportFile, readReportFile, writeReportFile } from "../../../lab/shards/index.ts";
 import { wantsColors, writeStdout } from "../../../platform/terminal/index.ts";
 import { finishRuns, printResults } from "../../course/course.ts";
-import { addReport, type ReportRequest, requireWritable } from "../../course/report-flag.ts";
+import { addReport, type ReportRequest, requireReportOutputs } from "../../course/report-flag.ts";
 import { ConfigError } from "../../flags.ts";
 import { manualPage, programName } from "../../package.ts";
 import { formatCampaign } from "../simulate/summary.ts";
@@ -52,13 +57,11 @@ Documentation: ${manualPage("lab/simulator")}`;
 
 async function merge(names: readonly string[], flags: MergeFlags): Promise<void> {
   const files = names.flatMap(expandReportPath);
-  for (const { file } of flags.report ?? []) {
-    if (files.some((input) => path.resolve(input) === path.resolve(file)))
-      throw new ConfigError(`--report ${file} is one of the reports to merge; write the result elsewhere`);
-  }
   for (const file of files) rejectWrongKind(file, { noun: "a report to merge", kinds: ["report"] });
   const parts = files.map(readReportFile);
-  if (producingCommand(parts) === "course") await mergeCourse(parts, flags);
+  const command = producingCommand(parts);
+  requireReportOutputs(flags.report ?? [], { json: `a report of keelson ${command}`, inputs: files });
+  if (command === "course") await mergeCourse(parts, flags);
   else mergeCampaign(parts, flags);
 }
 
@@ -93,7 +96,7 @@ function mergeCampaign(parts: readonly ReportFile[], { report: requests = [], js
     throw new ConfigError(`--report ${other.format} is for keelson course; these reports are from keelson simulate`);
   const merged = mergeReports(parts.map(asCampaignReport));
   const report = { ...merged, command: `keelson ${shellWords(process.argv.slice(2))}` };
-  for (const { file } of requests) requireWritable("--report", file);
+  for (const { file } of requests) requireNoUnfinishedCampaign(file);
   for (const { file } of requests) writeReportFile(file, report);
   const outputOptions = { program: programName(), colors: wantsColors(process.stdout, process.env) };
   writeStdout(
@@ -105,7 +108,6 @@ function mergeCampaign(parts: readonly ReportFile[], { report: requests = [], js
 
 async function mergeCourse(parts: readonly ReportFile[], { report: requests = [], json }: MergeFlags): Promise<void> {
   const results = mergeRuns(parts.map(asCourseReport));
-  for (const { file } of requests) requireWritable("--report", file);
   for (const { format, file } of requests) writeFileSync(file, REPORT_FORMATS[format](results));
   if (json) {
     writeStdout(REPORT_FORMATS.json(results));

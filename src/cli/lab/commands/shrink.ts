@@ -18,6 +18,7 @@ import { formatScenarioFile, parseScenarioFile } from "../../../lab/simulator/sc
 import { hasScenarios } from "../../../lab/systems/index.ts";
 import { StatusLines, writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
+import { requireOutput } from "../../output-file.ts";
 import { packageVersion, programName } from "../../package.ts";
 import { type SystemFlag, systemOption } from "../simulate/options.ts";
 import { ruleMeaningLines } from "../simulate/rule-meaning.ts";
@@ -75,13 +76,13 @@ async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
       `--system ${flags.system} has no scenario files, so its seeds can't be shrunk; see the run with ${programName()} simulate --system ${flags.system} --seed ${seed} --view`,
     );
   }
+  requireOutput(flags.out, { flag: "--out", kinds: ["a scenario"] });
   const settings = generateSettings(seed, { system: flags.system, voters: flags.replicas });
   const report = simulateSeed(seed, { settings, record: true });
   if (report.violation === undefined)
     throw new ConfigError(
       `--seed ${seed}: this seed does not fail; give one that keelson simulate reports as failed, with the same --system and --replicas`,
     );
-  writeOutput(flags.out, ""); // fail before the search if the file is not writable
   writeStderr(`keelson: seed ${seed} breaks ${report.violation.oracle}: ${report.violation.rule}\n`);
   for (const line of ruleMeaningLines(report.violation.rule)) writeStderr(`${line}\n`);
   const { last, how } = await shrinkUntilStopped(scenarioOf(report), flags);

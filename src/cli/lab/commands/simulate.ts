@@ -1,8 +1,7 @@
 // `keelson simulate`: runs a batch of seeds, a single seed, or an exhaustive search.
 import { randomInt } from "node:crypto";
-import { closeSync, mkdirSync, openSync } from "node:fs";
+import { existsSync, statSync, writeFileSync } from "node:fs";
 import os from "node:os";
-import path from "node:path";
 import { Command, InvalidArgumentError } from "commander";
 import { messageOf, printableCopy, shellWords } from "../../../base/index.ts";
 import type { CourseConfig } from "../../../course/runner/index.ts";
@@ -14,6 +13,7 @@ import {
   kindOfSystem,
   readReportToResume,
   reportedJob,
+  requireNoUnfinishedCampaign,
   resumeStateOf,
   SEED_MAX,
   type SeedRange,
@@ -24,6 +24,7 @@ import type { SearchBounds } from "../../../lab/simulator/index.ts";
 import { StatusLines, wantsColors, writeStderr, writeStdout } from "../../../platform/terminal/index.ts";
 import { loadConfigs } from "../../course/course-configs.ts";
 import { ConfigError, integer, type ValueParser } from "../../flags.ts";
+import { requireOutput } from "../../output-file.ts";
 import { manualPage, PACKAGE_ROOT, packageVersion, programName } from "../../package.ts";
 import { type ShardFlags, shardBaseOption, shardOf, shardOption } from "../../shard-flags.ts";
 import { viewRun } from "../../site/index.ts";
@@ -137,7 +138,7 @@ The simulator continues after a seed fails. Press Ctrl-C to stop early and print
 the results so far.
 
 Exit status: 0 no failures, 1 a seed failed, 2 invalid flags or configs,
-130 interrupted
+3 --minutes ended an exhaustive search, 130 interrupted
 Documentation: ${manualPage("lab/simulator")}`;
 
 function validateFlags(flags: SimulateFlags): void {
@@ -213,16 +214,17 @@ async function runExhaustiveSearch(
     signal: stop.signal,
     ...(limit !== undefined && { limitMs: limit * 60_000 }),
   });
+  const stopStatus = stop.signal.aborted ? 130 : 3;
   finish(
     json ? toJson(report) : formatExhaustive(report),
     report.violation !== undefined,
-    stop.signal.aborted ? 130 : 0,
+    report.isComplete ? 0 : stopStatus,
   );
 }
 
 async function runCampaign(job: Job, flags: SimulateFlags): Promise<void> {
   const { report: file, json } = flags;
-  if (file !== undefined) requireWritable(file);
+  if (file !== undefined) prepareReport(file, flags);
   const seeds = chooseSeeds(flags);
   const shard = shardOf(flags);
   const origin = {
@@ -234,8 +236,9 @@ async function runCampaign(job: Job, flags: SimulateFlags): Promise<void> {
   const previousReport = flags.resume && file !== undefined ? readReportToResume(file, origin) : undefined;
   const metadata = { ...origin, startedAt: previousReport?.startedAt ?? new Date().toISOString() };
   const checkpoint = (state: CampaignState) => {
-    if (file === undefined) return;
     try {
+      // A pipe gets only the final report.
+      if (file === undefined || statSync(file, { throwIfNoEntry: false })?.isFile() === false) return;
       writeReportFile(file, buildCampaignReport(state, metadata));
     } catch (error) {
       writeStderr(`keelson: warning: cannot write --report ${file}: ${messageOf(error)}\n`);
@@ -301,19 +304,16 @@ function interruptOnSignals(campaign: Campaign): { readonly status: number } {
   return exit;
 }
 
-function finish(text: string, failed: boolean, interruptStatus = 0): void {
+function finish(text: string, failed: boolean, stopStatus = 0): void {
   writeStdout(`${text}\n`, { colors: wantsColors(process.stdout, process.env) });
-  process.exitCode = failed ? 1 : interruptStatus;
+  process.exitCode = failed ? 1 : stopStatus;
 }
 
-/** Checks that the report is writable before any seeds are run. */
-function requireWritable(file: string): void {
-  try {
-    mkdirSync(path.dirname(path.resolve(file)), { recursive: true });
-    closeSync(openSync(file, "a"));
-  } catch (error) {
-    throw new ConfigError(`--report ${file}: ${messageOf(error)}`);
-  }
+/** Checks the report's path. The empty file tells `keelson merge` of a shard that is killed before its first result. */
+function prepareReport(file: string, { resume }: SimulateFlags): void {
+  requireOutput(file, { flag: "--report", kinds: ["a report of keelson simulate"], createsDirectory: true });
+  if (resume !== true) requireNoUnfinishedCampaign(file);
+  if (!existsSync(file)) writeFileSync(file, "");
 }
 
 function toJson(value: unknown): string {

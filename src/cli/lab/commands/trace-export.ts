@@ -11,6 +11,7 @@ import {
   ShivizExporter,
 } from "../../../lab/analysis/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
+import { requireOutput } from "../../output-file.ts";
 import { addFilterOptions, type FilterOptions, filterOf } from "../trace/flags.ts";
 import { selectedEvents } from "../trace/selected-events.ts";
 
@@ -22,6 +23,7 @@ interface TraceExportOptions extends FilterOptions {
   readonly max?: number;
 }
 
+const EXPORT_KINDS = ["a Mermaid diagram", "a Perfetto export", "a ShiViz log"] as const;
 const MERMAID_MESSAGES_MAX = 200;
 const SHIVIZ_EVENTS_MAX = 5000;
 const CHUNK_CHARACTERS = 256 * 1024;
@@ -57,6 +59,7 @@ Regular expression for ShiViz: ${SHIVIZ_EXPRESSION}`,
 
 async function runExport(file: string, options: TraceExportOptions): Promise<void> {
   const exporter = exporterFor(options);
+  if (options.out !== undefined) requireOutput(options.out, { flag: "--out", kinds: EXPORT_KINDS, inputs: [file] });
   const filter = filterOf({ ...options, all: options.all || options.perfetto === true });
   // Buffer the formats that can fail on a size limit, so that a failure leaves no partial output.
   const charactersMax = options.perfetto === true ? CHUNK_CHARACTERS : Number.POSITIVE_INFINITY;

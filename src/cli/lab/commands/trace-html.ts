@@ -5,6 +5,7 @@ import { messageOf } from "../../../base/index.ts";
 import { readBytes } from "../../../platform/input/index.ts";
 import { writeStderr } from "../../../platform/terminal/index.ts";
 import { ConfigError } from "../../flags.ts";
+import { requireOutput } from "../../output-file.ts";
 import { manualPage } from "../../package.ts";
 import { writePage } from "../../site/index.ts";
 import { readTrace, resolveTracePath } from "../trace/open-trace.ts";
@@ -23,6 +24,7 @@ export function traceHtmlCommand(): Command {
     .requiredOption("-o, --out <file>", "output file")
     .addHelpText("after", `\nDocumentation: ${manualPage("lab/viewer")}`)
     .action(async (file: string, { out }: { readonly out: string }) => {
+      requireOutput(out, { flag: "--out", kinds: ["an HTML page"], inputs: [file] });
       // Reject a file that is not a trace. If the trace is corrupt later on, the page shows the intact part.
       for await (const _ of readTrace(file)) break;
       const name = path.basename(file);

@@ -136,13 +136,13 @@ test("keelson replay reports a malformed file in one line and exits with status 
 
 test("keelson shrink rejects a passing seed and leaves the output file unchanged", () => {
   const output = path.join(directory, "none.scenario");
-  writeFileSync(output, "an earlier scenario");
+  writeFileSync(output, "// Shrunk from seed 1");
   const { status, stderr } = spawnSync(PROGRAM, ["shrink", "--seed", String(firstSeed), "-o", output], {
     encoding: "utf8",
   });
   assert.equal(status, 2, stderr);
   assert.match(stderr, /this seed does not fail; give one that keelson simulate reports as failed/);
-  assert.equal(readFileSync(output, "utf8"), "an earlier scenario");
+  assert.equal(readFileSync(output, "utf8"), "// Shrunk from seed 1");
 });
 
 function plantedBug(name: string): { readonly patches: readonly Patch[] } {
