@@ -131,3 +131,7 @@ test("TxnReader accepts comments after the end of a transaction, but rejects req
 test("a comment may follow a closing quote directly", () => {
   assert.deepEqual(operation('del "a b"# why'), operation('del "a b"'));
 });
+
+test("an error quotes non-ASCII words as they were written", () => {
+  assert.match(refusal(parseOperation, "put a b 急à"), /too many arguments.*急à/);
+});

@@ -210,7 +210,9 @@ function parseArguments<F>(
       );
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    throw new ConfigError(truncate(error.message.replace(/^error: /, "").replaceAll(/\s+/g, " ")));
+    // The message quotes the words, which have one character per byte.
+    const message = Buffer.from(error.message, "latin1").toString();
+    throw new ConfigError(truncate(message.replace(/^error: /, "").replaceAll(/\s+/g, " ")));
   }
   return { args: command.args, flags: command.opts() as F };
 }
