@@ -68,6 +68,7 @@ test("errors and warnings about the peer secret file include the line number", (
   };
   assert.throws(() => warningsOf(`# ours\n${SECRET}\n\nwrapped==`), /line 4 has only 9$/);
   assert.throws(() => warningsOf("\n# to do"), /line 2 is only a comment$/);
+  assert.throws(() => warningsOf(`${COMMENT}\r${SECRET}\r`), /line 1 is only a comment; .* not with CR alone$/);
   assert.equal(warningsOf(`${SECRET}\n${COMMENT}`), "");
   assert.throws(() => warningsOf(`${COMMENT}\n\n`), /line 1 is only a comment$/);
   assert.throws(() => warningsOf(["#".repeat(40), COMMENT].join("\n")), /line 1 is only a comment$/);

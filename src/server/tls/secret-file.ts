@@ -49,7 +49,8 @@ function isComment({ text }: Line): boolean {
 
 function describeProblem(line: Line | undefined): string {
   if (line === undefined) return "it is empty";
-  return `line ${line.number} ${isComment(line) ? "is only a comment" : `has only ${line.text.length}`}`;
+  const advice = line.text.includes("\r") ? "; end lines with LF or CRLF, not with CR alone" : "";
+  return `line ${line.number} ${isComment(line) ? "is only a comment" : `has only ${line.text.length}`}${advice}`;
 }
 
 /** A generated secret has no spaces. One line with spaces may be a passphrase. */
