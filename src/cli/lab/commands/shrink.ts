@@ -62,12 +62,14 @@ export function shrinkCommand(): Command {
 
 const HELP = `
 Example, for a SEED that keelson simulate has reported as failed:
-  keelson shrink --seed "$SEED" -o failure.scenario && keelson replay failure.scenario
+  keelson shrink --seed "$SEED" -o failure.scenario
+  keelson replay failure.scenario
 
 Ctrl-C stops the search and writes the smallest scenario found so far.
 
 Exit status: 0 scenario written, 1 the seed fails but its replay does not, 2 invalid flags
-or a seed that does not fail, 130 interrupted and scenario written`;
+or a seed that does not fail, 3 time limit reached and scenario written, 130 interrupted and
+scenario written`;
 
 async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
   const seed = String(flags.seed);
@@ -97,7 +99,7 @@ async function shrinkSeed(flags: ShrinkFlags): Promise<void> {
     `${flags.out}: ${best.decisions.length} decisions of ${report.decisions?.length ?? 0}, ${best.settings.nodes.length} replicas of ` +
       `${settings.nodes.length}, after ${replays} replays (${how})\n  ${programName()} replay ${shellWords([flags.out])}\n`,
   );
-  if (how === "interrupted") process.exitCode = 130;
+  process.exitCode = { "fully minimized": 0, "time limit reached": 3, interrupted: 130 }[how];
 }
 
 type StopReason = "fully minimized" | "time limit reached" | "interrupted";

@@ -48,9 +48,6 @@ const STAGES: readonly (readonly [string, (search: Search) => ShrinkSteps<void>]
   ["round numbers", simplifyDecisions],
 ];
 
-/** The stages repeat at most this often, since each may enable the others. */
-const ROUNDS_MAX = 4;
-
 /**
  * Shrinks a scenario. It yields the best result so far after every replay, so that the caller can show progress or
  * stop. Returns undefined if the scenario breaks no rule.
@@ -65,15 +62,15 @@ export function* shrinkStepwise(
   const progress = (stage: string): ShrinkProgress => {
     return { stage, replays: search.replays, best: search.best, violation: search.violation };
   };
-  for (let round = 0; round < ROUNDS_MAX; round++) {
-    const before = search.best;
+  // Each stage may enable the others, so they repeat until a round finds nothing new.
+  for (const seen = new Set<string>(); !seen.has(JSON.stringify(search.best));) {
+    seen.add(JSON.stringify(search.best));
     for (const [stage, steps] of STAGES) {
       for (const _ of steps(search)) {
         yield progress(stage);
         if (search.replays >= replaysMax) return { ...progress(stage), complete: false };
       }
     }
-    if (search.best === before) break;
   }
   return { ...progress("done"), complete: true };
 }
