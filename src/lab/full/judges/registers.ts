@@ -3,7 +3,7 @@
 import { checkHistory, type TransactionStep, transactionsModel } from "../../checker/index.ts";
 import type { RegisterCall, RunEvidence } from "../evidence.ts";
 
-/** Reports non-linearizable registers. A search that exhausts its budget does not count as a violation. */
+/** Reports non-linearizable registers. A search that exhausts its budget is reported too, instead of passing. */
 export function registersNotLinearizable({ registerCalls }: RunEvidence): readonly string[] {
   return [...Map.groupBy(registerCalls, ({ register }) => register).values()].flatMap((calls) => {
     const history = calls.map((call, index) => ({
@@ -13,7 +13,8 @@ export function registersNotLinearizable({ registerCalls }: RunEvidence): readon
       returned: call.at === undefined ? undefined : { at: call.at, output: toOutput(call) },
     }));
     const result = checkHistory({ model: transactionsModel(), history });
-    if (result.verdict === "linearizable" || result.verdict === "unknown") return [];
+    if (result.verdict === "linearizable") return [];
+    if (result.verdict === "unknown") return [`linearizability is unknown: ${result.reason}`];
     return result.violations.map(({ explanation }) => explanation);
   });
 }
