@@ -484,6 +484,22 @@ test("`keelson check --html` writes a page that shows the non-linearizable opera
   assert.deepEqual(asked, [pathToFileURL(saved).href]);
 });
 
+test("the page of `keelson check --html` says if a limit ended the search for the operation", { skip }, async () => {
+  const history = path.join(directory, "long.jsonl");
+  const calls = Array.from({ length: 200 }, (_, at) => {
+    const operation = at === 150 ? { f: "read", output: -1 } : { f: "write", value: at };
+    return JSON.stringify({ process: "a", call: 2 * at, return: 2 * at + 1, ...operation });
+  });
+  writeFileSync(history, calls.join("\n"));
+  const saved = path.join(directory, "not-located.html");
+  assert.equal((await runKeelson(["check", history, "--step-limit", "10", "--html", saved])).status, 1);
+  const page = await newPage();
+  await page.goto(pathToFileURL(saved).href);
+  await title(page, "The history is not linearizable");
+  await page.getByText("The faulty operation was not located within 10 model steps.").waitFor();
+  await assertAccessible(page);
+});
+
 test("`keelson trace view` prints a URL that shows the file", { skip }, async () => {
   await using command = new RunningProgram(KEELSON, ["trace", "view", "--no-open", plain]);
   await command.prints(/http:\S+\s/, { on: "stderr" });

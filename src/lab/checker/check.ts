@@ -3,11 +3,12 @@
 // the caller or the model, and otherwise searches. Violations are explained in words.
 
 import { verifyClaimedOrder } from "./claimed-order.ts";
-import { type Operation, requireKnownFields, requireTimes } from "./history.ts";
+import { type Operation, requireKnownFields, requireTimes, timelineOf } from "./history.ts";
+import { locate } from "./locate.ts";
 import type { Machine, Model, Part, PlaceOf } from "./model.ts";
 import { checkRevisions, type RevisionResult } from "./revisions.ts";
-import type { SearchStop } from "./search/prefix-search.ts";
-import { type PlacedOperation, type SearchResult, search } from "./search/search.ts";
+import type { SearchLimits, SearchStop } from "./search/prefix-search.ts";
+import { limitsAfter, type PlacedOperation, search } from "./search/search.ts";
 
 /** A history, its model, and the budget of the check. */
 export interface CheckRequest<Input, Output> {
@@ -51,7 +52,12 @@ export interface Violation<Input, Output> {
    * That order may include or omit operations that were still pending, with the outputs that they returned later.
    */
   readonly blocked: Operation<Input, Output>;
-  /** A sentence that says why no legal order contains `blocked`. */
+  /**
+   * False if a limit was reached before the faulty operation was found. It then returned no later than `blocked`, which
+   * is probably correct itself.
+   */
+  readonly isLocated: boolean;
+  /** A sentence that says why no legal order contains `blocked`, or which limit was reached. */
   readonly reason: string;
   /** A description of the state before the first operation. */
   readonly initialState: string;
@@ -69,7 +75,12 @@ export interface LegalOrder<Input, Output> {
 /** The verdict on a history. An exhausted budget gives "unknown", never "linearizable". */
 export type CheckResult<Input, Output> = { readonly steps: number; readonly parts: number } & (
   | { readonly verdict: "linearizable"; readonly orders?: readonly LegalOrder<Input, Output>[] }
-  | { readonly verdict: "not-linearizable"; readonly violations: readonly Violation<Input, Output>[] }
+  | {
+      readonly verdict: "not-linearizable";
+      readonly violations: readonly Violation<Input, Output>[];
+      /** Names the other parts that reached a limit, if any. */
+      readonly undecided?: string;
+    }
   | { readonly verdict: "unknown"; readonly reason: string }
 );
 
@@ -81,11 +92,31 @@ export type CheckResult<Input, Output> = { readonly steps: number; readonly part
  * Throws RangeError when a time is not a number, a return precedes its call, or `returned` or `output` is misspelt.
  */
 export function checkHistory<Input, Output>(request: CheckRequest<Input, Output>): CheckResult<Input, Output> {
+  const decision = decideHistory(request);
+  return decision.verdict === "not-linearizable" ? decision.locate() : decision;
+}
+
+/** A verdict whose violations are located on request, which can take much longer than the verdict. */
+export type Decision<Result extends { readonly verdict: string }> =
+  | Exclude<Result, { verdict: "not-linearizable" }>
+  | {
+      readonly verdict: "not-linearizable";
+      readonly steps: number;
+      readonly parts: number;
+      /** Continues within the limits of the request. */
+      readonly locate: () => Extract<Result, { verdict: "not-linearizable" }>;
+    };
+
+/** The first half of `checkHistory`. */
+export function decideHistory<Input, Output>(
+  request: CheckRequest<Input, Output>,
+): Decision<CheckResult<Input, Output>> {
   const { model, history, stepsMax = DEFAULT_STEPS_MAX, bytesMax = DEFAULT_BYTES_MAX, withOrders = false } = request;
+  const limits = { stepsMax, bytesMax, shouldStop: request.shouldStop };
   requireTimes(history);
   requireKnownFields(history);
   const parts = [...model.partition(history)].sort((left, right) => left.operations.length - right.operations.length);
-  const violations: Violation<Input, Output>[] = [];
+  const failed: Part<Input, Output>[] = [];
   const unknown: string[] = [];
   const orders: LegalOrder<Input, Output>[] = [];
   const keepOrder = (part: Part<Input, Output>, machine: Machine, order: readonly PlacedOperation[]): void => {
@@ -95,7 +126,6 @@ export function checkHistory<Input, Output>(request: CheckRequest<Input, Output>
   const byRevision = checkRevisions(parts, (operations) => model.compile(operations));
   let { steps } = byRevision;
   for (const { part, machine, order } of byRevision.legal) keepOrder(part, machine, order);
-  violations.push(...byRevision.violations.map((found) => revisionViolation(model, found)));
   for (const part of byRevision.undecided) {
     const machine = model.compile(part.operations);
     const placeOf = request.placeOf ?? model.suggest?.(part.operations);
@@ -107,27 +137,40 @@ export function checkHistory<Input, Output>(request: CheckRequest<Input, Output>
         continue;
       }
     }
-    const stepsBefore = steps;
-    const shouldStop = (stepsOfPart: number): boolean => request.shouldStop?.(stepsBefore + stepsOfPart) ?? false;
-    const result = search(part.operations, machine, { stepsMax: stepsMax - steps, bytesMax, shouldStop });
+    const result = search(timelineOf(part.operations), { machine, limits: limitsAfter(limits, steps) });
     steps += result.steps;
     if (result.verdict === "linearizable") keepOrder(part, machine, result.order);
-    if (result.verdict === "not-linearizable") violations.push(violationOf(model, part, machine, result));
-    if (result.verdict === "unknown") unknown.push(unknownReason(part, result.reason, { stepsMax, bytesMax }));
+    if (result.verdict === "not-linearizable") failed.push(part);
+    if (result.verdict === "unknown")
+      unknown.push(`${prefixOf(part.name)}no verdict within ${limitText(result.reason, limits)}`);
   }
-  if (violations.length > 0) return { verdict: "not-linearizable", violations, steps, parts: parts.length };
-  if (unknown.length > 0) return { verdict: "unknown", reason: unknown.join("; "), steps, parts: parts.length };
-  return { verdict: "linearizable", ...(withOrders ? { orders } : {}), steps, parts: parts.length };
+  const counts = { steps, parts: parts.length };
+  if (failed.length + byRevision.violations.length === 0) {
+    if (unknown.length > 0) return { verdict: "unknown", reason: unknown.join("; "), ...counts };
+    return { verdict: "linearizable", ...(withOrders ? { orders } : {}), ...counts };
+  }
+  return {
+    verdict: "not-linearizable",
+    ...counts,
+    locate: () => {
+      const violations = byRevision.violations.map((found) => revisionViolation(model, found));
+      for (const part of failed) {
+        const found = locateViolation(part, { model, limits, spent: steps });
+        violations.push(found.violation);
+        steps += found.steps;
+      }
+      const undecided = unknown.length > 0 && { undecided: unknown.join("; ") };
+      return { verdict: "not-linearizable", violations, ...undecided, ...counts, steps };
+    },
+  };
 }
 
-function unknownReason(
-  part: Part<unknown, unknown>,
-  reason: SearchStop,
-  { stepsMax, bytesMax }: { stepsMax: number; bytesMax: number },
-): string {
-  const where = part.name === "" ? "" : `${part.name}: `;
-  const budgets = { steps: `${stepsMax} model steps`, memory: `${bytesMax} bytes of memory`, time: "the time given" };
-  return `${where}no verdict within ${budgets[reason]}`;
+function limitText(stop: SearchStop, { stepsMax, bytesMax }: SearchLimits): string {
+  return { steps: `${stepsMax} model steps`, memory: `${bytesMax} bytes of memory`, time: "the time given" }[stop];
+}
+
+function prefixOf(part: string): string {
+  return part === "" ? "" : `${part}: `;
 }
 
 function revisionViolation<Input, Output>(
@@ -137,28 +180,29 @@ function revisionViolation<Input, Output>(
   const prefix = order.map((placed) => orderedOperation(part, machine, placed));
   const operation = operationAt(part, blocked);
   const initialState = machine.describeState(machine.initialState);
-  const violation = { part: part.name, prefix, blocked: operation, reason, initialState };
+  const violation = { part: part.name, prefix, blocked: operation, isLocated: true, reason, initialState };
   return { ...violation, explanation: explain(model, violation, "by revision") };
 }
 
-function violationOf<Input, Output>(
-  model: Model<Input, Output>,
+function locateViolation<Input, Output>(
   part: Part<Input, Output>,
-  machine: Machine,
-  result: Extract<SearchResult, { verdict: "not-linearizable" }>,
-): Violation<Input, Output> {
-  const prefix = result.prefix.map((placed) => orderedOperation(part, machine, placed));
-  const blocked = operationAt(part, result.blocked);
+  { model, limits, spent }: { model: Model<Input, Output>; limits: SearchLimits; spent: number },
+): { readonly violation: Violation<Input, Output>; readonly steps: number } {
+  const machine = model.compile(part.operations);
+  const { stop, steps, ...found } = locate(part.operations, { model, machine, limits: limitsAfter(limits, spent) });
+  const blocked = operationAt(part, found.blocked);
   const violation = {
     part: part.name,
-    prefix,
+    prefix: found.prefix.map((placed) => orderedOperation(part, machine, placed)),
     blocked,
+    isLocated: stop === undefined,
     reason:
-      `no order that respects real time lets ${model.describe(blocked)} take effect ` +
-      "between its call and its return",
+      stop === undefined
+        ? `no order that respects real time lets ${model.describe(blocked)} take effect between its call and its return`
+        : `the faulty operation was not located within ${limitText(stop, limits)}`,
     initialState: machine.describeState(machine.initialState),
   };
-  return { ...violation, explanation: explain(model, violation, "found") };
+  return { violation: { ...violation, explanation: explain(model, violation, "found") }, steps };
 }
 
 function orderedOperation<Input, Output>(
@@ -180,11 +224,12 @@ const EXPLAINED_OPERATIONS = 8;
 
 function explain<Input, Output>(
   model: Model<Input, Output>,
-  { part, initialState, prefix, blocked, reason }: Omit<Violation<Input, Output>, "explanation">,
+  { part, initialState, prefix, blocked, isLocated, reason }: Omit<Violation<Input, Output>, "explanation">,
   orderSource: string,
 ): string {
+  if (!isLocated) return `${prefixOf(part)}not linearizable: ${reason}`;
   return [
-    `${part === "" ? "" : `${part}: `}not linearizable: ${describeWithTimes(model, blocked)} cannot be placed`,
+    `${prefixOf(part)}not linearizable: ${describeWithTimes(model, blocked)} cannot be placed`,
     ...explainPrefix(model, prefix, initialState, orderSource),
     reason,
   ].join("\n");

@@ -27,7 +27,7 @@ export function verifyClaimedOrder<Input, Output>(
     const position = placeOf(operation);
     if (position !== undefined) {
       order.push({ index, position, isRead: machine.isRead(index), invokedAt, returnedAt: returned?.at ?? Infinity });
-    } else if (returned !== undefined) {
+    } else if ((returned?.at ?? Infinity) < Infinity) {
       return { proven: undefined, steps: 0 };
     }
   }

@@ -36,7 +36,7 @@ export {
 } from "./model.ts";
 export { byKey, type KeyedInput } from "./models/by-key.ts";
 export { type CellOperation, compileCell } from "./models/cell.ts";
-export type { CellValue } from "./models/cell-value.ts";
+export { type CellValue, formatValue } from "./models/cell-value.ts";
 export { type CounterInput, type CounterOutput, counterModel } from "./models/counter.ts";
 export { type KeyValueInput, type KeyValueOutput, keyValueModel } from "./models/key-value.ts";
 export { type MutexInput, mutexModel } from "./models/mutex.ts";
@@ -59,6 +59,7 @@ export {
   type FailedCas,
   type RecordedCheckOptions,
   type RecordedCheckResult,
+  type RecordedFacts,
   type RecordedOrder,
   type RecordedStep,
   type RecordedViolation,

@@ -60,6 +60,11 @@ export interface Machine {
    * writes leave it. Undefined or ILLEGAL if there is no such state.
    */
   readonly deadState?: number;
+  /**
+   * Whether the operation is only a step of a longer one, which ends with a later operation that has the same times.
+   * Violations are reported for the last step. Defaults to false.
+   */
+  isContinued?(operation: number): boolean;
   /** The approximate memory used by the states created so far, in bytes. Omit it if memory use is constant. */
   bytesHeld?(): number;
   /** Formats a state for explanations. */
@@ -114,7 +119,8 @@ export interface Model<Input, Output> {
   compile(operations: readonly Operation<Input, Output>[]): Machine;
   /**
    * Optionally derives a likely order from the outputs of one part. The checker verifies the order, and skips the
-   * search if it is legal.
+   * search if it is legal. To locate a violation, it also passes prefixes of the part, in which the pending operations
+   * return at Infinity and may be omitted.
    */
   suggest?(operations: readonly Operation<Input, Output>[]): PlaceOf<Input, Output> | undefined;
   /** Formats an operation and its output: `get("a") -> "1"`. */

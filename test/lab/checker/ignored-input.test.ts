@@ -281,7 +281,7 @@ test("a failed cas writes nothing, with [key value] pairs and in the transaction
     ]);
   assert.equal(verdict(amongTransactions(1)), "linearizable transactions 3");
   assert.equal(verdict(amongTransactions(6)), "not-linearizable transactions 3");
-  assert.match(warnings(amongTransactions(1)).join(), /^2: a failed cas among transactions/);
+  assert.deepEqual(warnings(amongTransactions(1)), []);
   const long = { ...WRITE, f: "txn", value: [["w", "k", 1, 2]] };
   assert.match(verdict(jsonLines([long])), /^1: step .* has more than three parts/);
 });

@@ -39,7 +39,7 @@ export function ViolationPage({ source }: { readonly source: Source }): JSX.Elem
   );
 }
 
-function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Element | null {
+function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Element {
   const { operations, rows, part, reason, remark, hidden } = picture;
   const blockedOperation = operations.find(({ isBlocked }) => isBlocked);
   const [chosen, setChosen] = useState<PicturedOperation>();
@@ -58,7 +58,24 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
     addEventListener("keydown", onKeyDown);
     return () => removeEventListener("keydown", onKeyDown);
   }, [picture]);
-  if (blockedOperation === undefined || selected === undefined) return null;
+  const reasons = (
+    <p class="second">
+      {sentence(part === "" ? reason : `${part}: ${reason}`)}{" "}
+      {remark !== undefined && <strong>{sentence(remark)}</strong>}
+    </p>
+  );
+  if (blockedOperation === undefined || selected === undefined) {
+    return (
+      <main class="viewer">
+        <div class="headline">
+          <div>
+            <h1>The history is not linearizable</h1>
+            {reasons}
+          </div>
+        </div>
+      </main>
+    );
+  }
   return (
     <main class="viewer">
       <div class="headline">
@@ -75,10 +92,7 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
           <h1>
             <code>{blockedOperation.description}</code> by {processLabel(blockedOperation.process)} cannot be linearized
           </h1>
-          <p class="second">
-            {sentence(part === "" ? reason : `${part}: ${reason}`)}{" "}
-            {remark !== undefined && <strong>{sentence(remark)}</strong>}
-          </p>
+          {reasons}
         </div>
         {hidden > 0 && <p class="verdict">{formatOperationCount(hidden)} further away are not shown</p>}
       </div>

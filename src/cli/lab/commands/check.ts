@@ -8,10 +8,12 @@ import {
   DEFAULT_BYTES_MAX,
   FAILED_CAS,
   type FailedCas,
+  formatValue,
   MODEL_NAMES,
   type ModelName,
   pictureOf,
   type RecordedCheckResult,
+  type RecordedFacts,
   type RecordedOrder,
   type RecordedViolation,
   readHistory,
@@ -112,7 +114,9 @@ async function checkFiles(files: readonly string[], options: CheckOptions): Prom
   const statuses: number[] = [];
   for (const file of files) {
     const result = withFileKind(file, await checkFile(file, options));
-    printResult(file, result, options);
+    // `checkFile` prints the verdict on a violation, so that nobody waits for it while the violation is located.
+    if (result.verdict !== "not-linearizable") printVerdict(file, result, options);
+    writeStdout(options.json === true ? `${JSON.stringify({ file, ...resultJson(result) })}\n` : formatDetails(result));
     if (result.verdict === "not-linearizable" && result.violations[0] !== undefined) {
       const name = file === "-" ? "standard input" : path.basename(file);
       firstViolation ??= { name, picture: pictureOf(result.violations[0], result) };
@@ -154,6 +158,10 @@ async function checkFile(file: string, options: CheckOptions): Promise<RecordedC
     bytesMax: options.memoryLimit * MIB,
     shouldStop: (stepsSoFar) => timeLimiter.isExpired(stepsSoFar),
     withOrders: options.order === true,
+    onViolation: (facts) => {
+      timeLimiter.end();
+      printVerdict(file, { ...facts, verdict: "not-linearizable" }, options);
+    },
   });
   timeLimiter.end();
   return result;
@@ -187,27 +195,36 @@ class TimeLimiter {
   }
 }
 
-function printResult(file: string, result: RecordedCheckResult, options: CheckOptions): void {
+type Verdict =
+  | Extract<RecordedCheckResult, { verdict: "malformed" }>
+  | (RecordedFacts & { readonly verdict: "linearizable" | "not-linearizable" | "unknown" });
+
+/** Prints the errors and warnings, and without --json the first line of the result. */
+function printVerdict(file: string, result: Verdict, options: CheckOptions): void {
   const printDiagnostic = (line: number, text: string): void => {
     writeStderr(`keelson: ${printable(`${file}${line === 0 ? "" : `:${line}`}: ${text}`)}\n`);
   };
   if (result.verdict === "malformed") printDiagnostic(result.line, result.reason);
   else for (const { line, reason } of result.warnings ?? []) printDiagnostic(line, `warning: ${reason}`);
-  if (options.json === true) writeStdout(`${JSON.stringify({ file, ...resultJson(result) })}\n`);
-  else writeStdout(formatResult(file, result));
+  if (options.json !== true) writeStdout(`${file}: ${formatVerdict(result)}\n`);
 }
 
-function formatResult(file: string, result: RecordedCheckResult): string {
+function formatVerdict(result: Verdict): string {
   // Line 0 means that there was no history to check: a missing file, corrupt gzip data, or an application trace.
-  if (result.verdict === "malformed") return `${file}: ${result.line === 0 ? "not checked" : "malformed"}\n`;
-  const { model, operations, parts, steps: stepCount, initial } = result;
-  const initialText = initial === null || model === "mutex" ? "" : `, beginning with ${JSON.stringify(initial)}`;
+  if (result.verdict === "malformed") return result.line === 0 ? "not checked" : "malformed";
+  const { model, operations, parts, steps: stepCount, initial = null } = result;
+  const initialText = initial === null || model === "mutex" ? "" : `, beginning with ${formatValue(initial)}`;
   const facts = `${operations} operations, model ${model}${initialText}, ${parts} ${parts === 1 ? "part" : "parts"}, ${stepCount} steps`;
-  const head = `${file}: ${result.verdict.replace("-", " ")} (${facts})\n`;
-  if (result.verdict === "unknown") return `${head}${indent(result.reason)}\n`;
-  if (result.verdict === "not-linearizable")
-    return `${head}${result.violations.map(({ explanation }) => `${indent(explanation)}\n`).join("\n")}`;
-  return `${head}${(result.orders ?? []).map(orderText).join("")}`;
+  return `${result.verdict.replace("-", " ")} (${facts})`;
+}
+
+function formatDetails(result: RecordedCheckResult): string {
+  if (result.verdict === "malformed") return "";
+  if (result.verdict === "unknown") return `${indent(result.reason)}\n`;
+  if (result.verdict === "linearizable") return (result.orders ?? []).map(orderText).join("");
+  const { violations, undecided } = result;
+  const texts = [...violations.map(({ explanation }) => explanation), ...(undecided === undefined ? [] : [undecided])];
+  return texts.map((text) => `${indent(text)}\n`).join("\n");
 }
 
 function orderText({ part, steps: order }: RecordedOrder): string {

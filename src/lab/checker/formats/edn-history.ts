@@ -1,12 +1,12 @@
 // Parses EDN histories: a vector or list of operation maps, or a sequence of top-level maps. Records such as
 // #jepsen.history.Op{...} are treated as maps.
 
-import type { CellValue } from "../models/cell-value.ts";
+import { type CellValue, withNotation } from "../models/cell-value.ts";
 import { EdnReader, type EdnValue } from "./edn.ts";
 import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { EventType, HistoryEvent } from "./history-event.ts";
 import { eventFields, requiredParts } from "./needed-fields.ts";
-import { type SkippedInput, skipExtraValues, skipHelperProcess } from "./skipped.ts";
+import { type SkippedInput, skipExtraValues, skipHelperProcess, warnOfMissingValue } from "./skipped.ts";
 import { isStepList } from "./steps.ts";
 import { type Time, timeOf } from "./times.ts";
 
@@ -113,6 +113,7 @@ function eventOf(fields: Fields, context: ParseContext): HistoryEvent | undefine
   if (hasNoProcess) throw new HistoryFormatError(line, "an operation has no :process");
   if (type === undefined) throw wrongType(fields.get("type"), line);
   if (name === undefined) throw new HistoryFormatError(line, "an operation has no :f");
+  if (type === "invoke") warnOfMissingValue(skipped, { name, value, line });
   const [time, index, revision] = ["time", "index", "revision"].map((field) => numberField(fields, field, context));
   return {
     process: describeEdn(process),
@@ -171,9 +172,12 @@ export function cellValueOfEdn(value: EdnValue | undefined): CellValue {
     case "list":
       return value.items.map(cellValueOfEdn);
     case "set":
-      return sorted(value.items.map(cellValueOfEdn));
+      return withNotation(sorted(value.items.map(cellValueOfEdn)), "edn-set");
     case "map":
-      return sorted(value.entries.map(([key, item]) => [cellValueOfEdn(key), cellValueOfEdn(item)]));
+      return withNotation(
+        sorted(value.entries.map(([key, item]) => [cellValueOfEdn(key), cellValueOfEdn(item)])),
+        "edn-map",
+      );
   }
 }
 

@@ -3,13 +3,13 @@
 //   {"process":"a","f":"put","key":"k","value":"1","call":0,"return":1.5}
 //   {"process":"a","type":"invoke","f":"read"}
 
-import type { CellValue } from "../models/cell-value.ts";
+import { type CellValue, withNotation } from "../models/cell-value.ts";
 import { excerpt, HistoryFormatError } from "./format-error.ts";
 import type { EventType, HistoryEvent, RecordedOperation } from "./history-event.ts";
 import type { JsonFields, JsonLine } from "./json-objects.ts";
 import { CAUSE_FIELDS, eventFields, requiredParts } from "./needed-fields.ts";
 import { pairEvents } from "./pairing.ts";
-import type { SkippedInput } from "./skipped.ts";
+import { type SkippedInput, warnOfMissingValue } from "./skipped.ts";
 import { isStepList } from "./steps.ts";
 import { compareTimes, type Time, timeOf, toComparableTimes } from "./times.ts";
 import type { RecordFields } from "./unknown-fields.ts";
@@ -73,6 +73,7 @@ function eventOf({ fields, line }: JsonLine, skipped: SkippedInput): HistoryEven
   const value = valueField(fields, "value");
   skipped.fields.add({ line, names: Object.keys(fields), ...eventFields(type, requiredParts(fields["f"], value)) });
   if (type === undefined) throw new HistoryFormatError(line, `"type" must be one of ${TYPES.join(", ")}`);
+  if (type === "invoke") warnOfMissingValue(skipped, { name: fields["f"], value, line });
   const time = timeField(fields, "time", line);
   const index = numberField(fields, "index", line);
   return { ...commonFields(fields, line), type, value: value ?? null, time, index, line };
@@ -95,6 +96,7 @@ function operationOf({ fields, line }: JsonLine, skipped: SkippedInput): TimedOp
     throw new HistoryFormatError(line, `"return" ${returnedAt} is before "call" ${invokedAt}`);
   }
   if (outcome === "unknown") checkResponseFields({ fields, line }, skipped);
+  if (outcome !== "fail") warnOfMissingValue(skipped, { name: common.name, value: valueField(fields, "value"), line });
   return {
     ...common,
     input: valueField(fields, "value") ?? null,
@@ -183,5 +185,5 @@ export function cellValueOfJson(value: unknown): CellValue {
   const pairs = Object.entries(value).sort(([left], [right]) => (left < right ? -1 : 1));
   // Using `map` here would triple the stack frames per level, and overflow the stack within the allowed nesting depth.
   for (const pair of pairs) pair[1] = cellValueOfJson(pair[1]);
-  return pairs;
+  return withNotation(pairs, "json-object");
 }

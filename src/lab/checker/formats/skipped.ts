@@ -1,6 +1,8 @@
 // The record of input that a format's reader skips.
 
+import type { CellValue } from "../models/cell-value.ts";
 import type { EdnValue } from "./edn.ts";
+import { requiredParts } from "./needed-fields.ts";
 import type { UnknownFields } from "./unknown-fields.ts";
 import type { Warnings } from "./warnings.ts";
 
@@ -31,4 +33,13 @@ export function skipExtraValues({ warnings }: SkippedInput, { item, line }: { it
   const reason = (): string => "ignoring extra items after the value: write a key and a value as [key value]";
   if (item.kind === "keyword") warnings.add("note", line, reason);
   else warnings.addUnchecked("extra values", line, reason);
+}
+
+/** Warns of a call that lacks its argument. Some encoders omit a null, so this is not an error. */
+export function warnOfMissingValue(
+  { warnings }: SkippedInput,
+  { name, value, line }: { readonly name: unknown; readonly value: CellValue; readonly line: number },
+): void {
+  if (value !== undefined || !requiredParts(name, value).argument) return;
+  warnings.add("no value", line, () => `${String(name)} has no value, so its argument is taken to be nil`);
 }

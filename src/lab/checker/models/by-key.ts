@@ -1,7 +1,7 @@
 // Extends a model of a single object to a store with one object per key. Each key is checked independently.
 
 import type { Operation } from "../history.ts";
-import { type Model, type Part, partitionBy } from "../model.ts";
+import type { Model, Part } from "../model.ts";
 import { type CellValue, describeValue } from "./cell-value.ts";
 
 /** An operation on the object of one key. */
@@ -15,10 +15,9 @@ export function byKey<Input, Output>(model: Model<Input, Output>): Model<KeyedIn
   return {
     name: model.name,
     partition: (history) =>
-      partitionBy(history, {
-        keyOf: ({ key }) => JSON.stringify(key) ?? "",
-        nameOf: (key) => `key ${key === "" ? "nothing" : describeValue(JSON.parse(key) as CellValue)}`,
-      }).flatMap((part) => partsWithin(part, model)),
+      [...Map.groupBy(history, ({ input }) => JSON.stringify(input.key)).values()].flatMap((operations) =>
+        partsWithin({ name: `key ${describeValue(operations[0]?.input.key)}`, operations }, model),
+      ),
     compile: (operations) => model.compile(operations.map(withoutKey)),
     suggest: (operations) => {
       const plain = new Map(operations.map((operation) => [operation, withoutKey(operation)]));

@@ -1,10 +1,19 @@
 // The FIFO queue and unordered queue models.
 
-import type { Operation } from "../history.ts";
-import { ILLEGAL, type Machine, type Model, type SearchedTimes } from "../model.ts";
+import { ILLEGAL, type Machine, type Model, type SearchedTimes, type StateFacts } from "../model.ts";
 import { type CellValue, describeValue } from "./cell-value.ts";
-import type { QueueInput, QueueOutput } from "./queue-input.ts";
+import {
+  type DrainPart,
+  drainPartOf,
+  EMPTY,
+  endsDrain,
+  type QueueInput,
+  type QueueOperation,
+  type QueueOutput,
+  valueKeyOf,
+} from "./queue-input.ts";
 import { suggestedOrder } from "./queue-order.ts";
+import { FifoOrder, hasWrongCount, type TimedOperation } from "./queue-outlook.ts";
 
 /** A queue with the contents `initial`, empty by default. If `isOrdered` is false, a dequeue may return any value. */
 export function queueModel({
@@ -18,160 +27,155 @@ export function queueModel({
     name: isOrdered ? "fifo-queue" : "unordered-queue",
     partition: (history) => [{ name: "", operations: dropUnobservedEnqueues(history) }],
     compile: (operations) => new QueueMachine(operations, { isOrdered, initial }),
-    suggest: (operations) => (initial.length === 0 ? suggestedOrder(operations) : undefined),
+    suggest: (operations) => (initial.length === 0 ? suggestedOrder(operations, { isOrdered }) : undefined),
     describe: ({ input, returned }) => {
       const unknown = returned === undefined ? " -> unknown" : "";
       if (input.kind === "enqueue") return `enqueue(${describeValue(input.value)})${unknown}`;
+      if (input.partOf && endsDrain(input.partOf)) return `drain() -> ${describeValue(input.partOf.drain.values)}`;
       return `dequeue()${returned === undefined ? unknown : ` -> ${describeValue(returned.output ?? undefined)}`}`;
     },
   };
 }
 
 /** Drops enqueues of unknown outcome whose value no dequeue returned. That doesn't change the verdict. */
-function dropUnobservedEnqueues(
-  history: readonly Operation<QueueInput, QueueOutput>[],
-): readonly Operation<QueueInput, QueueOutput>[] {
-  const dequeued = new Set(
-    history.map(({ input, returned }) => input.kind === "dequeue" && valueKey(returned?.output)),
-  );
-  return history.filter(
-    ({ input, returned }) => returned !== undefined || input.kind !== "enqueue" || dequeued.has(valueKey(input.value)),
-  );
+function dropUnobservedEnqueues(history: readonly QueueOperation[]): readonly QueueOperation[] {
+  const dequeued = new Set(history.filter(({ input }) => input.kind === "dequeue").map(valueKeyOf));
+  return history.filter((each) => each.returned !== undefined || dequeued.has(valueKeyOf(each)));
 }
 
-function valueKey(value: CellValue): string {
-  return JSON.stringify(value ?? null);
+function kindOf(operation: QueueOperation): TimedOperation["kind"] {
+  if (operation.input.kind === "enqueue") return "enqueue";
+  if (operation.returned === undefined) return "unknown";
+  return valueKeyOf(operation) === EMPTY ? "empty" : "dequeue";
 }
-
-const ENQUEUE = 0;
-const DEQUEUE = 1;
-const DEQUEUE_ANY = 2;
-const DEQUEUE_EMPTY = 3;
 
 /** In an unordered queue, a marker for the removal of an unknown value. */
 const TAKEN = -1;
 
-/** A state is the queue's contents, as a list of value IDs. The list is sorted if the queue is unordered. */
+interface State {
+  /** The IDs of the queue's values. They are sorted if the queue is unordered. */
+  readonly contents: Int32Array;
+  readonly drained: Progress;
+}
+
+/** The drains in progress, sorted by ID, with the number of values that each has taken. */
+type Progress = readonly (readonly [id: number, taken: number])[];
+
+const NONE = new Int32Array(0);
+
 class QueueMachine implements Machine {
   readonly initialState: number;
   readonly #isOrdered: boolean;
-  readonly #codes: Uint8Array;
-  readonly #operands: Int32Array;
-  /**
-   * Marks the values whose every copy was returned by a completed dequeue, so that no other dequeue can remove them.
-   */
-  readonly #isReserved: Uint8Array;
+  readonly #operations: readonly Pick<TimedOperation, "kind" | "value" | "part">[];
+  readonly #drainIds = new Map<DrainPart["drain"], number>();
   readonly #values: CellValue[] = [];
   readonly #valueNumbers = new Map<string, number>();
-  readonly #states: Int32Array[] = [];
+  readonly #states: State[] = [];
   readonly #stateNumbers = new Map<string, number>();
   #bytes = 0;
 
   constructor(
-    operations: readonly Operation<QueueInput, QueueOutput>[],
+    operations: readonly QueueOperation[],
     { isOrdered, initial }: { readonly isOrdered: boolean; readonly initial: readonly CellValue[] },
   ) {
     this.#isOrdered = isOrdered;
     const first = Int32Array.from(initial, (value) => this.#internValue(value));
-    this.initialState = this.#internState(isOrdered ? first : first.sort());
-    this.#codes = Uint8Array.from(operations, ({ input, returned }) => {
-      if (input.kind === "enqueue") return ENQUEUE;
-      if (returned === undefined) return DEQUEUE_ANY;
-      return returned.output === undefined || returned.output === null ? DEQUEUE_EMPTY : DEQUEUE;
+    this.initialState = this.#internState(isOrdered ? first : first.sort(), []);
+    this.#operations = operations.map((operation) => {
+      const { input, returned } = operation;
+      const value = this.#internValue(input.kind === "enqueue" ? input.value : returned?.output);
+      return { kind: kindOf(operation), value, part: drainPartOf(operation) };
     });
-    this.#operands = Int32Array.from(operations, ({ input, returned }) =>
-      this.#internValue(input.kind === "enqueue" ? input.value : returned?.output),
-    );
-    this.#isReserved = this.#reservedValues();
-  }
-
-  #reservedValues(): Uint8Array {
-    const remaining = new Int32Array(this.#values.length);
-    for (const value of this.#contentsOf(this.initialState)) remaining[value] = (remaining[value] ?? 0) + 1;
-    this.#operands.forEach((value, operation) => {
-      const change = this.#codes[operation] === ENQUEUE ? 1 : this.#codes[operation] === DEQUEUE ? -1 : 0;
-      remaining[value] = (remaining[value] ?? 0) + change;
-    });
-    return Uint8Array.from(remaining, (count) => Number(count <= 0));
   }
 
   step(state: number, operation: number): number {
-    const contents = this.#contentsOf(state);
-    const value = this.#operands[operation] ?? 0;
-    switch (this.#codes[operation]) {
-      case ENQUEUE:
-        return this.#internState(
-          this.#isOrdered ? insertAt(contents, contents.length, value) : insertSorted(contents, value),
-        );
-      case DEQUEUE: {
+    const { kind, value = 0, part } = this.#operations[operation] ?? {};
+    const before = this.#states[state];
+    if (before === undefined) return ILLEGAL;
+    const contents = this.#contentsAfter(before.contents, kind, value);
+    const drained = contents && (part === undefined ? before.drained : this.#drainedAfter(before.drained, part));
+    if (contents === undefined || drained === undefined) return ILLEGAL;
+    return contents === before.contents && drained === before.drained ? state : this.#internState(contents, drained);
+  }
+
+  /** Returns undefined if the operation is illegal. */
+  #contentsAfter(
+    contents: Int32Array,
+    kind: TimedOperation["kind"] | undefined,
+    value: number,
+  ): Int32Array | undefined {
+    switch (kind) {
+      case "enqueue":
+        return this.#isOrdered ? insertAt(contents, contents.length, value) : insertSorted(contents, value);
+      case "dequeue": {
         const index = this.#isOrdered && contents[0] !== value ? -1 : contents.indexOf(value);
-        return index === -1 || queueLength(contents) === 0 ? ILLEGAL : this.#internState(removeAt(contents, index));
+        return index === -1 ? undefined : removeAt(contents, index);
       }
-      case DEQUEUE_ANY:
-        if (queueLength(contents) === 0) return state;
-        if (!this.#isOrdered) return this.#internState(insertSorted(contents, TAKEN));
-        return this.#isReserved[contents[0] ?? 0] === 1 ? ILLEGAL : this.#internState(removeAt(contents, 0));
+      case "unknown":
+        if (contents.length === 0) return contents;
+        return this.#isOrdered ? removeAt(contents, 0) : insertSorted(contents, TAKEN);
       default:
-        return queueLength(contents) === 0 ? state : ILLEGAL;
+        return contents.length === 0 ? contents : undefined;
     }
   }
 
+  /** Returns undefined if it is not this dequeue's turn. */
+  #drainedAfter(drained: Progress, part: DrainPart): Progress | undefined {
+    const id = this.#drainIds.get(part.drain) ?? this.#drainIds.size;
+    this.#drainIds.set(part.drain, id);
+    const taken = drained.find(([other]) => other === id)?.[1] ?? 0;
+    if (part.turn !== undefined && part.turn !== taken) return undefined;
+    const others = drained.filter(([other]) => other !== id);
+    return endsDrain(part) ? others : [...others, [id, taken + 1] as const].sort(([left], [right]) => left - right);
+  }
+
   isRead(operation: number): boolean {
-    return this.#codes[operation] === DEQUEUE_EMPTY;
+    const { kind, part } = this.#operations[operation] ?? {};
+    return kind === "empty" && (part?.drain.values.length ?? 0) === 0;
   }
 
   isBlind(): boolean {
     return false;
   }
 
+  isContinued(operation: number): boolean {
+    const part = this.#operations[operation]?.part;
+    return part !== undefined && !endsDrain(part);
+  }
+
   effectOf(operation: number): number {
-    return this.#codes[operation] === ENQUEUE ? (this.#operands[operation] ?? 0) : TAKEN;
+    const { kind, value = 0 } = this.#operations[operation] ?? {};
+    return kind === "enqueue" ? value : TAKEN;
   }
 
-  /**
-   * Requires values to be queued in the order of their dequeues. Otherwise a wrong order of enqueues would show only
-   * when the queue is emptied. It considers only values that are enqueued once.
-   */
-  outlook(times: SearchedTimes): (state: number) => boolean {
+  /** A fact is that the queue holds a value. It keeps an unknown dequeue from taking a value that another one needs. */
+  readonly facts: StateFacts = {
+    of: (state) => [...this.#contentsOf(state)],
+    lost: (before, after) => {
+      const [earlier, later] = [this.#contentsOf(before), this.#contentsOf(after)];
+      const removed = later.length < earlier.length ? earlier.find((value, at) => value !== later[at]) : undefined;
+      return removed === undefined || later.includes(removed) ? [] : [removed];
+    },
+    needs: (operation) => this.#valueIf("dequeue", operation),
+    makes: (operation) => this.#valueIf("enqueue", operation),
+  };
+
+  #valueIf(wanted: TimedOperation["kind"], operation: number): readonly number[] {
+    const { kind, value = 0 } = this.#operations[operation] ?? {};
+    return kind === wanted ? [value] : [];
+  }
+
+  outlook({ calledAt, dueAt }: SearchedTimes): (state: number) => boolean {
+    const initial = Array.from(this.#contentsOf(this.initialState), (value): TimedOperation => {
+      return { kind: "enqueue", value, part: undefined, calledAt: -2, dueAt: -1 };
+    });
+    const timed = initial.concat(
+      this.#operations.map((each, index) => ({ ...each, calledAt: calledAt(index), dueAt: dueAt(index) })),
+    );
+    if (hasWrongCount(timed)) return () => false;
     if (!this.#isOrdered) return () => true;
-    const timings = this.#timings(times);
-    if (timings.some(({ dequeued, enqueued }) => dequeued > enqueued) || hasWrongOrder(timings)) return () => false;
-    return (state) => {
-      let latestDequeueStart = Number.NEGATIVE_INFINITY;
-      for (const value of this.#contentsOf(state)) {
-        const timing = timings[value];
-        if (timing?.enqueued !== 1) continue;
-        if (timing.dequeueEnd < latestDequeueStart) return false;
-        latestDequeueStart = Math.max(latestDequeueStart, timing.dequeueStart);
-      }
-      return true;
-    };
-  }
-
-  #timings({ calledAt, dueAt }: SearchedTimes): readonly ValueTiming[] {
-    // A value that no dequeue returned stays forever, unless a dequeue of unknown outcome took it.
-    const dequeueStart = this.#codes.includes(DEQUEUE_ANY) ? Number.NEGATIVE_INFINITY : Infinity;
-    const timings = this.#values.map((): ValueTiming => {
-      return { enqueued: 0, dequeued: 0, enqueueStart: 0, enqueueEnd: Infinity, dequeueStart, dequeueEnd: Infinity };
-    });
-    for (const value of this.#contentsOf(this.initialState)) {
-      const timing = timings[value];
-      if (timing !== undefined) timing.enqueued += 1;
-    }
-    this.#operands.forEach((value, operation) => {
-      const timing = timings[value];
-      if (timing === undefined) return;
-      if (this.#codes[operation] === ENQUEUE) {
-        timing.enqueued += 1;
-        timing.enqueueStart = calledAt(operation);
-        timing.enqueueEnd = dueAt(operation);
-      } else if (this.#codes[operation] === DEQUEUE) {
-        if (dueAt(operation) < Infinity) timing.dequeued += 1;
-        timing.dequeueStart = calledAt(operation);
-        timing.dequeueEnd = dueAt(operation);
-      }
-    });
-    return timings;
+    const order = new FifoOrder(timed);
+    return order.hasOvertaking() ? () => false : (state) => order.allows(this.#contentsOf(state));
   }
 
   bytesHeld(): number {
@@ -187,24 +191,24 @@ class QueueMachine implements Machine {
   }
 
   #contentsOf(state: number): Int32Array {
-    return this.#states[state] ?? new Int32Array(0);
+    return this.#states[state]?.contents ?? NONE;
   }
 
-  #internState(content: Int32Array): number {
+  #internState(content: Int32Array, drained: Progress): number {
     // If the TAKEN markers account for all values, the queue is empty. Drop the markers, so that they cannot apply to
     // later values.
-    const normalized = queueLength(content) === 0 ? new Int32Array(0) : content;
-    const name = normalized.join();
+    const normalized = queueLength(content) === 0 ? NONE : content;
+    const name = `${normalized.join()}/${drained.join()}`;
     const known = this.#stateNumbers.get(name);
     if (known !== undefined) return known;
-    const number = this.#states.push(normalized) - 1;
+    const number = this.#states.push({ contents: normalized, drained }) - 1;
     this.#stateNumbers.set(name, number);
     this.#bytes += 4 * normalized.length + name.length + 200;
     return number;
   }
 
   #internValue(value: CellValue): number {
-    const name = valueKey(value);
+    const name = JSON.stringify(value ?? null);
     const number = this.#valueNumbers.get(name) ?? this.#values.push(value) - 1;
     this.#valueNumbers.set(name, number);
     return number;
@@ -212,37 +216,6 @@ class QueueMachine implements Machine {
 }
 
 const VALUES_SHOWN = 12;
-
-/**
- * Counts the enqueues and dequeues of a value, and records their intervals as positions in the sequence of calls and
- * returns. The intervals are meaningful only for a value that is enqueued once.
- */
-interface ValueTiming {
-  enqueued: number;
-  /** The number of dequeues of this value that must take effect. */
-  dequeued: number;
-  enqueueStart: number;
-  enqueueEnd: number;
-  dequeueStart: number;
-  dequeueEnd: number;
-}
-
-/** Whether a value was certainly enqueued after another one, and certainly taken before it. */
-function hasWrongOrder(timings: readonly ValueTiming[]): boolean {
-  const single = timings.filter(({ enqueued }) => enqueued === 1);
-  const byReturn = [...single].sort((left, right) => left.enqueueEnd - right.enqueueEnd);
-  let next = 0;
-  let latestDequeueStart = Number.NEGATIVE_INFINITY;
-  for (const { enqueueStart, dequeueEnd } of [...single].sort(
-    (left, right) => left.enqueueStart - right.enqueueStart,
-  )) {
-    for (; (byReturn[next]?.enqueueEnd ?? Infinity) < enqueueStart; next++) {
-      latestDequeueStart = Math.max(latestDequeueStart, byReturn[next]?.dequeueStart ?? latestDequeueStart);
-    }
-    if (dequeueEnd < latestDequeueStart) return true;
-  }
-  return false;
-}
 
 /** Counts the values left in a queue. Each TAKEN marker cancels one value. */
 function queueLength(contents: Int32Array): number {

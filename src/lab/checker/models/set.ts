@@ -67,7 +67,9 @@ class SetMachine implements Machine {
     );
     this.#readResults = operations.map(({ input, returned }) => {
       if (input.kind !== "read" || returned === undefined) return undefined;
-      return this.#stateOf(Array.isArray(returned.output) ? returned.output : []);
+      const elements = Array.isArray(returned.output) ? returned.output : [];
+      // A read that repeats an element has a size that matches no state.
+      return { ...this.#stateOf(elements), size: elements.length };
     });
     this.isCommutative = operations.every(({ input, returned }) => {
       return input.kind === "read" || (input.kind === "add" && typeof returned?.output !== "boolean");

@@ -3,7 +3,7 @@
 import { unreachable } from "../../../base/index.ts";
 import type { Operation } from "../history.ts";
 import { ILLEGAL, type Machine, type SearchedTimes, type StateFacts } from "../model.ts";
-import { type CellValue, describeValue } from "./cell-value.ts";
+import { type CellValue, describeValue, notationOf } from "./cell-value.ts";
 import { type EncodedValue, SeenValues, UNSEEN } from "./seen-values.ts";
 import type { TransactionInput, TransactionOutput, TransactionStep } from "./transaction.ts";
 
@@ -14,6 +14,7 @@ const READ_ANY = 1;
 const WRITE = 2;
 const APPEND = 3;
 const CAS = 4;
+const CAS_REFUSED = 5;
 
 interface CompiledStep {
   readonly code: number;
@@ -45,6 +46,8 @@ export class StoreMachine implements Machine {
   readonly #keyNumbers = new Map<string, number>();
   readonly #elements: CellValue[] = [];
   readonly #elementNumbers = new Map<CellValue, number>();
+  /** Maps and sets by their element IDs, so that a state is described in their notation. */
+  readonly #originals = new Map<string, CellValue>();
   readonly #stores: (readonly number[])[] = [];
   readonly #storeNumbers = new Map<string, number>();
   /** Caches the result of `step` for each state and operation. */
@@ -76,7 +79,7 @@ export class StoreMachine implements Machine {
   }
 
   isRead(operation: number): boolean {
-    return this.#steps(operation).every(({ code }) => code === READ || code === READ_ANY);
+    return this.#steps(operation).every(({ code }) => code === READ || code === READ_ANY || code === CAS_REFUSED);
   }
 
   isBlind(operation: number): boolean {
@@ -184,6 +187,9 @@ export class StoreMachine implements Machine {
         case READ:
           if (current !== operand) return ILLEGAL;
           break;
+        case CAS_REFUSED:
+          if (current === operand) return ILLEGAL;
+          break;
         case WRITE:
           store[key] = operand;
           break;
@@ -232,7 +238,7 @@ export class StoreMachine implements Machine {
       case "append":
         return { code: APPEND, key, operand: this.#internElement(step.value), newValue: 0 };
       case "cas":
-        return { code: CAS, key, operand: seen ?? 0, newValue: numberOf(step.to) };
+        return { code: step.isRefused ? CAS_REFUSED : CAS, key, operand: seen ?? 0, newValue: numberOf(step.to) };
       default:
         return unreachable(step);
     }
@@ -249,14 +255,16 @@ export class StoreMachine implements Machine {
 
   #encode(value: CellValue): EncodedValue {
     if (value === undefined || value === null) return [];
-    return Array.isArray(value)
-      ? value.map((element: CellValue) => this.#internElement(element))
-      : this.#internElement(value);
+    if (!Array.isArray(value)) return this.#internElement(value);
+    const elements = value.map((element: CellValue) => this.#internElement(element));
+    if (notationOf(value) !== undefined) this.#originals.set(elements.join(), value);
+    return elements;
   }
 
   #decode(value: EncodedValue): CellValue {
     if (typeof value === "number") return this.#elements[value];
-    return value.length === 0 ? null : value.map((element) => this.#elements[element]);
+    if (value.length === 0) return null;
+    return this.#originals.get(value.join()) ?? value.map((element) => this.#elements[element]);
   }
 
   #internElement(value: CellValue): number {

@@ -4,14 +4,20 @@ import type { CellValue } from "./cell-value.ts";
 
 /**
  * One step of a transaction. Steps take effect one after another, so a read sees the writes before it in the same
- * transaction. `cas` makes the whole transaction impossible where the key does not hold `from`; `append` adds an
- * element to the list that the key holds.
+ * transaction. `cas` makes the whole transaction impossible where the key does not hold `from`. With
+ * `isRefused`, it writes nothing, and the key must hold another value. `append` adds an element to the key's list.
  */
 export type TransactionStep =
   | { readonly kind: "read"; readonly key: CellValue }
   | { readonly kind: "write"; readonly key: CellValue; readonly value: CellValue }
   | { readonly kind: "append"; readonly key: CellValue; readonly value: CellValue }
-  | { readonly kind: "cas"; readonly key: CellValue; readonly from: CellValue; readonly to: CellValue };
+  | {
+      readonly kind: "cas";
+      readonly key: CellValue;
+      readonly from: CellValue;
+      readonly to: CellValue;
+      readonly isRefused?: boolean;
+    };
 
 /** A transaction: its steps in order. */
 export interface TransactionInput {

@@ -49,14 +49,18 @@ function isNeededIn(history: readonly Transaction[]): (transaction: Transaction)
     if (!Array.isArray(value)) ofKey.add(value);
     else for (const element of value) ofKey.add(element);
   };
+  /** Any write to these keys may be the reason for a failed comparison. */
+  const refusingKeys = new Set<string>();
   for (const { input, returned } of history) {
     input.steps.forEach((step, index) => {
       if (step.kind === "read" && returned !== undefined) recordSeen(step.key, returned.output[index]);
       if (step.kind === "cas") recordSeen(step.key, step.from);
+      if (step.kind === "cas" && step.isRefused) refusingKeys.add(nameOf(step.key));
     });
   }
   const isSeen = (step: TransactionStep): boolean => {
     if (step.kind === "read") return false;
+    if (refusingKeys.has(nameOf(step.key))) return true;
     const value = step.kind === "cas" ? step.to : step.value;
     // `seen` holds only list elements, so conservatively treat a whole list or null as observed.
     return Array.isArray(value) || value === null || seen.get(nameOf(step.key))?.has(value) === true;
@@ -128,7 +132,7 @@ function describeStep(step: TransactionStep, seen: CellValue): string {
     case "append":
       return `append ${key} ${describeValue(step.value)}`;
     case "cas":
-      return `cas ${key} ${describeValue(step.from)} ${describeValue(step.to)}`;
+      return `cas ${key} ${describeValue(step.from)} ${describeValue(step.to)}${step.isRefused ? " -> false" : ""}`;
     default:
       return unreachable(step);
   }

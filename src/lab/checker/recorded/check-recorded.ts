@@ -1,7 +1,7 @@
 // The check of a recorded history: interprets its operations, selects a model and an initial value, and maps the result
 // back to the file.
 
-import { type CheckRequest, type CheckResult, checkHistory, type OrderedOperation, type Violation } from "../check.ts";
+import { type CheckRequest, type Decision, decideHistory, type OrderedOperation, type Violation } from "../check.ts";
 import { HistoryFormatError } from "../formats/format-error.ts";
 import type { RecordedOperation } from "../formats/history-event.ts";
 import type { MalformedHistory, RecordedHistory } from "../formats/read-history.ts";
@@ -22,18 +22,17 @@ import { initialValues } from "./initial-values.ts";
 import { extractKeys, type KeyedOperation } from "./keys.ts";
 import {
   counterOperation,
-  expandDrain,
   keyValueOperation,
   mutexOperation,
   ownedMutexOperation,
-  queueOperation,
+  queueOperations,
   registerOperation,
   setOperation,
   storeOperation,
   transactionOperation,
 } from "./operations.ts";
+import { remarkOn } from "./remarks.ts";
 import { unusedValues } from "./unused-values.ts";
-import { unwrittenValue } from "./unwritten-value.ts";
 import { isList, type ModelName, requireSupported, resolveVerbs } from "./verbs.ts";
 
 /** How to check a recorded history. */
@@ -49,6 +48,8 @@ export interface RecordedCheckOptions
    * logs, as in Porcupine, and otherwise "no-effect", as in Knossos.
    */
   readonly failedCas?: FailedCas | undefined;
+  /** Called as soon as the history is known not to be linearizable. Locating the violations can take much longer. */
+  readonly onViolation?: (facts: RecordedFacts) => void;
 }
 
 /** The possible interpretations of a failed compare-and-set. */
@@ -77,12 +78,14 @@ export interface RecordedViolation {
   readonly part: string;
   readonly prefix: readonly RecordedStep[];
   readonly blocked: RecordedOperation;
+  /** False if a limit was reached first. The faulty operation then returned no later than `blocked`. */
+  readonly isLocated: boolean;
   readonly blockedDescription: string;
   /** All operations of the part, for drawing a timeline. */
   readonly operations: readonly { readonly operation: RecordedOperation; readonly description: string }[];
-  /** A sentence that explains why the blocked operation cannot be linearized. */
+  /** A sentence that explains why the blocked operation cannot be linearized, or which limit was reached. */
   readonly reason: string;
-  /** For the first violation, a simpler fact behind the reason: "no operation ever wrote 7". */
+  /** A simpler fact behind the violation: "no operation ever wrote 7", or the values that a queue lost. */
   readonly remark?: string;
   /** A description of the state before the first operation. */
   readonly initialState: string;
@@ -90,25 +93,34 @@ export interface RecordedViolation {
   readonly explanation: string;
 }
 
+/** What was checked, and at what cost. */
+export interface RecordedFacts {
+  readonly model: ModelName;
+  readonly operations: number;
+  readonly parts: number;
+  readonly steps: number;
+  /** For `onViolation`, this is undefined if the history fails from several possible initial values. */
+  readonly initial: CellValue;
+  /**
+   * The parts of the history that the verdict ignores, including those that `readHistory` skipped; absent if there are
+   * none.
+   */
+  readonly warnings?: readonly HistoryWarning[];
+}
+
+type RecordedVerdict =
+  | { readonly verdict: "linearizable"; readonly orders?: readonly RecordedOrder[] }
+  | {
+      readonly verdict: "not-linearizable";
+      readonly violations: readonly RecordedViolation[];
+      /** Names the other parts that reached a limit, if any. */
+      readonly undecided?: string;
+    }
+  | { readonly verdict: "unknown"; readonly reason: string };
+
 /** The verdict on a recorded history. */
 export type RecordedCheckResult =
-  | ({ readonly verdict: "malformed" } & MalformedHistory)
-  | ({
-      readonly model: ModelName;
-      readonly operations: number;
-      readonly parts: number;
-      readonly steps: number;
-      readonly initial: CellValue;
-      /**
-       * The parts of the history that the verdict ignores, including those that `readHistory` skipped; absent if there
-       * are none.
-       */
-      readonly warnings?: readonly HistoryWarning[];
-    } & (
-      | { readonly verdict: "linearizable"; readonly orders?: readonly RecordedOrder[] }
-      | { readonly verdict: "not-linearizable"; readonly violations: readonly RecordedViolation[] }
-      | { readonly verdict: "unknown"; readonly reason: string }
-    ));
+  ({ readonly verdict: "malformed" } & MalformedHistory) | (RecordedFacts & RecordedVerdict);
 
 /** Checks a recorded history. Invalid operations yield the verdict "malformed" instead of an exception. */
 export function checkRecorded(history: RecordedHistory, options: RecordedCheckOptions = {}): RecordedCheckResult {
@@ -133,24 +145,53 @@ function check(history: RecordedHistory, options: RecordedCheckOptions): Recorde
   const warnings = [...(history.warnings ?? []), ...unusedValues(all, { model, format })];
   const counts = { model, operations: operations.length, ...(warnings.length > 0 && { warnings }) };
   let steps = 0;
-  let best: RecordedCheckResult | undefined;
+  let unknown: (RecordedFacts & RecordedVerdict) | undefined;
+  const failures: (Extract<ModelResult, { locate: unknown }> & { readonly initial: CellValue })[] = [];
   for (const initial of initialValues(keyed, { model, given: options.initial })) {
-    const found = checkAs(keyed, { model, initial, options });
+    const found = { ...checkAs(keyed, { model, initial, options }), initial };
     steps += found.steps;
-    best = betterResult(best, { ...counts, ...found, initial, steps });
-    if (best.verdict === "linearizable") break;
+    if (found.verdict === "not-linearizable") failures.push(found);
+    else if (found.verdict === "unknown") unknown ??= { ...counts, ...found };
+    else {
+      const unchecked = warnings.find(({ mayHideViolation }) => mayHideViolation);
+      if (unchecked === undefined) return { ...counts, ...found, steps };
+      const reason = `no violation was found, but the check is incomplete: ${unchecked.reason}`;
+      return { ...counts, verdict: "unknown", reason, parts: found.parts, initial, steps };
+    }
   }
-  if (best === undefined) throw new RangeError("no initial value to check with");
-  if (best.verdict === "malformed") return best;
-  const unchecked = warnings.find(({ mayHideViolation }) => mayHideViolation);
-  if (best.verdict === "linearizable" && unchecked !== undefined) {
-    const reason = `no violation was found, but the check is incomplete: ${unchecked.reason}`;
-    return { ...counts, verdict: "unknown", reason, parts: best.parts, initial: best.initial, steps };
-  }
-  if (best.verdict !== "not-linearizable") return { ...best, steps };
-  const [first, ...others] = best.violations;
-  const remark = first && unwrittenValue(first.blocked, all, best);
-  return { ...best, steps, ...(first && remark && { violations: [{ ...first, remark }, ...others] }) };
+  if (unknown !== undefined) return { ...unknown, steps };
+  const [first, second] = failures;
+  options.onViolation?.({ ...counts, parts: first?.parts ?? 0, steps, initial: second ? undefined : first?.initial });
+  const located = failures.map(({ locate, initial, steps: stepsBefore }) => {
+    const found = locate();
+    steps += found.steps - stepsBefore;
+    return { ...found, initial };
+  });
+  // The most likely initial value is the one from which the history stays legal the longest.
+  const best = located.reduce((left, right) => (failsAt(right.violations) > failsAt(left.violations) ? right : left));
+  return { ...counts, ...best, steps, violations: withRemarks(best.violations, all, { model, initial: best.initial }) };
+}
+
+function failsAt(violations: readonly RecordedViolation[]): number {
+  return violations.reduce((first, { blocked }) => Math.min(first, blocked.returnedAt ?? Infinity), Infinity);
+}
+
+function withRemarks(
+  violations: readonly RecordedViolation[],
+  all: readonly KeyedOperation[],
+  facts: Pick<RecordedFacts, "model" | "initial">,
+): readonly RecordedViolation[] {
+  const ofKey = new Map<RecordedOperation, readonly KeyedOperation[]>();
+  for (const operations of Map.groupBy(all, ({ key }) => JSON.stringify(key)).values())
+    for (const { recorded } of operations) ofKey.set(recorded, operations);
+  return violations.map((violation, index) => {
+    const { blocked, isLocated, explanation } = violation;
+    const isQueue = facts.model.endsWith("queue");
+    // Other remarks concern the operations on all keys, which would be too slow for every violation.
+    const operations = isQueue ? ofKey.get(blocked) : index === 0 ? all : undefined;
+    const remark = operations && remarkOn(isLocated ? blocked : undefined, { ...facts, operations });
+    return remark === undefined ? violation : { ...violation, remark, explanation: `${explanation}\n${remark}` };
+  });
 }
 
 /** Whether a failed operation merely echoes its argument instead of reporting an error. */
@@ -158,33 +199,12 @@ function isPlainRefusal({ input, output }: RecordedOperation): boolean {
   return JSON.stringify(input) === JSON.stringify(output);
 }
 
-/** Combines the results for two initial values. "linearizable" takes precedence, then "unknown". */
-function betterResult(left: RecordedCheckResult | undefined, right: RecordedCheckResult): RecordedCheckResult {
-  if (left === undefined || right.verdict === "linearizable") return right;
-  if (left.verdict === "not-linearizable" && right.verdict === "not-linearizable") {
-    return placedCount(right) > placedCount(left) ? right : left;
-  }
-  return left.verdict === "unknown" ? left : right;
-}
+type ModelResult = Decision<RecordedVerdict & Pick<RecordedFacts, "steps" | "parts">>;
 
-function placedCount(result: Extract<RecordedCheckResult, { verdict: "not-linearizable" }>): number {
-  return result.violations.reduce((sum, { prefix }) => sum + prefix.length, 0);
-}
-
-type ModelResult =
-  | (CheckResult<unknown, unknown> & { readonly verdict: "unknown" })
-  | {
-      readonly verdict: "linearizable";
-      readonly orders?: readonly RecordedOrder[];
-      readonly steps: number;
-      readonly parts: number;
-    }
-  | {
-      readonly verdict: "not-linearizable";
-      readonly violations: readonly RecordedViolation[];
-      readonly steps: number;
-      readonly parts: number;
-    };
+/** Converts a recorded operation to one or more operations of a model. */
+type Converter<Input, Output> = (
+  operation: KeyedOperation,
+) => Operation<Input, Output> | readonly Operation<Input, Output>[];
 
 function checkAs(
   keyed: readonly KeyedOperation[],
@@ -214,8 +234,9 @@ function checkAs(
       return runByKey(keyed, setOperation, { model: setModel({ initial: values }), options });
     case "fifo-queue":
     case "unordered-queue": {
-      const queues = queueModel({ isOrdered: model === "fifo-queue", initial: values });
-      return runByKey(keyed.flatMap(expandDrain), queueOperation, { model: queues, options });
+      const isOrdered = model === "fifo-queue";
+      const queues = queueModel({ isOrdered, initial: values });
+      return runByKey(keyed, (operation) => queueOperations(operation, { isOrdered }), { model: queues, options });
     }
     case "transactions":
       if (keyed.some(({ verb, key }) => verb === "txn" && key !== undefined)) {
@@ -228,33 +249,28 @@ function checkAs(
 /** Checks one object, or one for each key where the operations have keys. */
 function runByKey<Input, Output>(
   keyed: readonly KeyedOperation[],
-  convert: (operation: KeyedOperation) => Operation<Input, Output>,
+  convert: Converter<Input, Output>,
   { model, options }: { readonly model: Model<Input, Output>; readonly options: RecordedCheckOptions },
 ): ModelResult {
   if (keyed.every(({ key }) => key === undefined)) return run(keyed, convert, { model, options });
-  return run(keyed, keyedConverter(convert), { model: byKey(model), options });
-}
-
-function keyedConverter<Input, Output>(convert: (operation: KeyedOperation) => Operation<Input, Output>) {
-  return (operation: KeyedOperation): Operation<{ readonly key: CellValue; readonly input: Input }, Output> => {
-    const converted = convert(operation);
-    return { ...converted, input: { key: operation.key ?? null, input: converted.input } };
-  };
+  const convertWithKey = (operation: KeyedOperation) =>
+    [convert(operation)].flat().map((each) => ({ ...each, input: { key: operation.key ?? null, input: each.input } }));
+  return run(keyed, convertWithKey, { model: byKey(model), options });
 }
 
 function run<Input, Output>(
   keyed: readonly KeyedOperation[],
-  convert: (operation: KeyedOperation) => Operation<Input, Output>,
+  convert: Converter<Input, Output>,
   { model, options }: { readonly model: Model<Input, Output>; readonly options: RecordedCheckOptions },
 ): ModelResult {
   const origins = new Map<Operation<Input, Output>, RecordedOperation>();
-  const history = keyed.map((operation) => {
-    const converted = convert(operation);
-    origins.set(converted, operation.recorded);
+  const history = keyed.flatMap((operation) => {
+    const converted = [convert(operation)].flat();
+    for (const each of converted) origins.set(each, operation.recorded);
     return converted;
   });
   const { stepsMax, bytesMax, shouldStop, withOrders } = options;
-  const result = checkHistory({
+  const result = decideHistory({
     model,
     history,
     ...(stepsMax === undefined ? {} : { stepsMax }),
@@ -274,16 +290,22 @@ function run<Input, Output>(
     if (orders === undefined) return verdict;
     return { ...verdict, orders: orders.map(({ part, order }) => ({ part, steps: recordedSteps(order) })) };
   }
-  const parts = model.partition(history);
-  const violations = result.violations.map((violation) => {
-    const operations = parts.find(({ name }) => name === violation.part)?.operations ?? [];
-    return recordedViolation(violation, { model, operations, origins, prefix: recordedSteps(violation.prefix) });
-  });
-  return { ...result, violations };
+  return {
+    ...result,
+    locate: () => {
+      const located = result.locate();
+      const parts = new Map(model.partition(history).map(({ name, operations }) => [name, operations]));
+      const violations = located.violations.map((violation) => {
+        const operations = parts.get(violation.part) ?? [];
+        return recordedViolation(violation, { model, operations, origins, prefix: recordedSteps(violation.prefix) });
+      });
+      return { ...located, violations };
+    },
+  };
 }
 
 function recordedViolation<Input, Output>(
-  { part, blocked, reason, initialState, explanation }: Violation<Input, Output>,
+  { part, blocked, isLocated, reason, initialState, explanation }: Violation<Input, Output>,
   {
     model,
     operations,
@@ -296,18 +318,18 @@ function recordedViolation<Input, Output>(
     readonly prefix: readonly RecordedStep[];
   },
 ): RecordedViolation {
+  // A drain is described by its last dequeue.
+  const lastSteps = new Map(operations.map((operation) => [originOf(operation, origins), operation]));
   return {
     part,
     prefix,
     blocked: originOf(blocked, origins),
+    isLocated,
     blockedDescription: model.describe(blocked),
-    operations: operations.map((operation) => ({
-      operation: originOf(operation, origins),
-      description: model.describe(operation),
-    })),
+    operations: Array.from(lastSteps, ([operation, step]) => ({ operation, description: model.describe(step) })),
     reason,
     initialState,
-    explanation: `${explanation}\n${blockedLines(originOf(blocked, origins))}`,
+    explanation: isLocated ? `${explanation}\n${blockedLines(originOf(blocked, origins))}` : explanation,
   };
 }
 

@@ -4,11 +4,11 @@
 import { excerpt, HistoryFormatError } from "../formats/format-error.ts";
 import type { RecordedOperation } from "../formats/history-event.ts";
 import type { Operation } from "../history.ts";
-import type { CellValue } from "../models/cell-value.ts";
+import { type CellValue, notationOf } from "../models/cell-value.ts";
 import type { CounterInput, CounterOutput } from "../models/counter.ts";
 import type { KeyValueInput } from "../models/key-value.ts";
 import type { MutexInput } from "../models/mutex.ts";
-import type { QueueInput, QueueOutput } from "../models/queue-input.ts";
+import type { QueueOperation } from "../models/queue-input.ts";
 import type { CasRegisterInput } from "../models/register.ts";
 import type { SetInput, SetOutput } from "../models/set.ts";
 import type { TransactionInput, TransactionOutput, TransactionStep } from "../models/transaction.ts";
@@ -114,21 +114,24 @@ export function setOperation({ recorded, verb, input, output }: KeyedOperation):
   return toOperation(recorded, { kind: verb, element: input ?? null }, output);
 }
 
-/** Expands a drain into one dequeue per returned value. Other operations are returned unchanged. */
-export function expandDrain(operation: KeyedOperation): readonly KeyedOperation[] {
-  const { recorded, verb, output } = operation;
-  if (verb !== "drain") return [operation];
-  if (recorded.outcome === "ok" && isList(output)) {
-    return output.map((value) => ({ ...operation, verb: "dequeue", output: value }));
-  }
-  throw new HistoryFormatError(recorded.line, "a drain must complete and return the list of values that it removed");
-}
-
-/** An operation on a queue. */
-export function queueOperation({ recorded, verb, input, output }: KeyedOperation): Operation<QueueInput, QueueOutput> {
-  if (verb === "dequeue") return toOperation(recorded, { kind: "dequeue" }, output);
-  if (verb !== "enqueue") throw unsupportedOperation(recorded, verb);
-  return toOperation(recorded, { kind: "enqueue", value: input ?? null }, undefined);
+/** An operation on a queue, or the dequeues of a drain. `isOrdered` says whether the order of its values matters. */
+export function queueOperations(
+  { recorded, verb, input, output }: KeyedOperation,
+  { isOrdered }: { readonly isOrdered: boolean },
+): readonly QueueOperation[] {
+  if (verb === "dequeue") return [toOperation(recorded, { kind: "dequeue" }, output)];
+  if (verb === "enqueue") return [toOperation(recorded, { kind: "enqueue", value: input ?? null }, undefined)];
+  if (verb !== "drain") throw unsupportedOperation(recorded, verb);
+  if (recorded.outcome !== "ok" || !isList(output))
+    throw new HistoryFormatError(recorded.line, "a drain must complete and return the list of values that it removed");
+  const drain = { values: output };
+  const hasOrder = isOrdered && notationOf(output) === undefined;
+  // One revision cannot order several dequeues.
+  const unversioned = { ...recorded, revision: undefined };
+  return [...output, null].map((value, index) => {
+    const turn = hasOrder || index === output.length ? index : undefined;
+    return toOperation(unversioned, { kind: "dequeue", partOf: { drain, turn } }, value);
+  });
 }
 
 /**
@@ -153,9 +156,9 @@ export function transactionOperation(operation: KeyedOperation): Operation<Trans
     case "delete":
       return toOperation(recorded, { steps: [{ kind: "write", key, value: null }] }, []);
     case "cas": {
-      // Steps cannot express a failed comparison, so a failed compare-and-set becomes an empty transaction.
-      const step = { kind: "cas", key, ...parseCasArgument(recorded, input) } as const;
-      return toOperation(recorded, { steps: output === false ? [] : [step] }, []);
+      const isRefused = recorded.outcome !== "unknown" && !didSwap(operation);
+      const step = { kind: "cas", key, ...parseCasArgument(recorded, input), isRefused } as const;
+      return toOperation(recorded, { steps: [step] }, []);
     }
     default:
       throw unsupportedOperation(recorded, verb);

@@ -29,8 +29,7 @@ const LABEL_LENGTH_MAX = 40;
 
 /** One HTML page that shows a violation of the history called `title`. It has no script and loads nothing. */
 export function timelinePage(violation: RecordedViolation, { title }: { readonly title: string }): string {
-  const { part, blocked, blockedDescription, explanation } = violation;
-  const placement = placementOf(violation);
+  const { part, isLocated, explanation } = violation;
   const heading = escapeHtml(`${title}${part === "" ? "" : `, ${part}`}: not linearizable`);
   return `<!doctype html>
 <html lang="en">
@@ -42,14 +41,20 @@ export function timelinePage(violation: RecordedViolation, { title }: { readonly
 </head>
 <body>
 <h1>${heading}</h1>
-<p><strong>${escapeHtml(blockedDescription)}</strong> by process ${escapeHtml(blocked.process)} cannot be placed.</p>
-${timeline(placement)}
-<p>${LEGEND}${placement.hidden === 0 ? "" : ` ${placement.hidden} operations further away are not shown.`}</p>
-<pre>${escapeHtml(explanation)}</pre>
-${orderTable(placement)}
+${isLocated ? locatedBody(violation) : `<pre>${escapeHtml(explanation)}</pre>`}
 </body>
 </html>
 `;
+}
+
+function locatedBody(violation: RecordedViolation): string {
+  const { blocked, blockedDescription, explanation } = violation;
+  const placement = placementOf(violation);
+  return `<p><strong>${escapeHtml(blockedDescription)}</strong> by process ${escapeHtml(blocked.process)} cannot be placed.</p>
+${timeline(placement)}
+<p>${LEGEND}${placement.hidden === 0 ? "" : ` ${placement.hidden} operations further away are not shown.`}</p>
+<pre>${escapeHtml(explanation)}</pre>
+${orderTable(placement)}`;
 }
 
 /**

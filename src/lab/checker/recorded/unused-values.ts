@@ -5,7 +5,7 @@ import type { HistoryFormat } from "../formats/read-history.ts";
 import { type HistoryWarning, Warnings } from "../formats/warnings.ts";
 import { type CellValue, describeValue } from "../models/cell-value.ts";
 import type { KeyedOperation } from "./keys.ts";
-import type { ModelName, Verb } from "./verbs.ts";
+import { isList, type ModelName, type Verb } from "./verbs.ts";
 
 /** Operations that take no argument, so only their result is checked. */
 const OBSERVERS: ReadonlySet<Verb> = new Set(["read", "dequeue", "drain"]);
@@ -53,9 +53,10 @@ function checkArgument({ recorded: { name, line }, input, output }: KeyedOperati
 
 /** Whether the model reads the result, or the result only confirms that the operation succeeded. */
 function isResultAccountedFor({ recorded, verb, input, output }: KeyedOperation, model: ModelName): boolean {
-  if (verb === "txn" || output === null || output === undefined || output === true) return true;
-  if (output === false && (model === "set" || (verb === "cas" && model !== "transactions"))) return true;
-  if (verb === "contains") return false;
+  if (verb === "contains") return typeof output === "boolean";
+  if (output === null || output === undefined || output === true) return true;
+  if (output === false && (model === "set" || verb === "cas")) return true;
+  if (verb === "txn" && isList(output)) return isList(input) && output.length <= input.length;
   const isConfirmation = typeof output === "string" && /^:?ok$/i.test(output);
   return isConfirmation || isSame(output, input) || isSame(recorded.output, recorded.input);
 }
@@ -63,14 +64,6 @@ function isResultAccountedFor({ recorded, verb, input, output }: KeyedOperation,
 function warnOfResult(operation: KeyedOperation, model: ModelName, warnings: Warnings): void {
   const { recorded, verb, output } = operation;
   const { name, line, returnLine = line } = recorded;
-  if (verb === "cas" && output === false) {
-    warnings.add(
-      "refused",
-      returnLine,
-      () => `a failed ${name} among transactions is checked only as having no effect`,
-    );
-    return;
-  }
   const consequence = verb === "contains" ? "only true and false are checked" : "it counts as successful";
   const reason = (): string => `ignoring the result ${describeValue(output)} of ${name}: ${consequence}`;
   if (isObservation(operation, model)) warnings.addUnchecked("observation", returnLine, reason);
@@ -81,6 +74,7 @@ function warnOfResult(operation: KeyedOperation, model: ModelName, warnings: War
 function isObservation({ verb, output }: KeyedOperation, model: ModelName): boolean {
   const text = typeof output === "string" ? output : describeValue(output);
   if (verb === "cas" || verb === "acquire") return text === "false" || text === "0";
+  if (verb === "txn") return output === false || isList(output);
   return verb === "contains" || (model === "counter" && /^-?\d/.test(text));
 }
 

@@ -61,8 +61,12 @@ export function pictureOf(
   return { model, historyLength, part, reason, ...(remark && { remark }), initialState, ...placementOf(violation) };
 }
 
-/** Places the operations around the blocked one. */
-export function placementOf(violation: Pick<RecordedViolation, "operations" | "prefix" | "blocked">): Placement {
+/** Places the operations around the blocked one. A violation that was not located has nothing to show. */
+export function placementOf(
+  violation: Pick<RecordedViolation, "operations" | "prefix" | "blocked" | "isLocated">,
+): Placement {
+  if (violation.isLocated === false)
+    return { operations: [], rows: [], times: [], hidden: 0, order: [], orderLength: 0 };
   const { prefix, blocked } = violation;
   const shown = operationsNearBlocked(violation, OPERATIONS_MAX);
   const columnOf = columnsByTime(shown.map(({ operation }) => operation));
@@ -82,7 +86,7 @@ export function placementOf(violation: Pick<RecordedViolation, "operations" | "p
       row: rowOf.get(operation) ?? 0,
       from: columnOf.get(invokedAt) ?? 0,
       to: returnedAt === undefined ? undefined : columnOf.get(returnedAt),
-      place: positions.get(operation),
+      place: operation === blocked ? undefined : positions.get(operation),
       lines: returnLine === undefined || returnLine === line ? [line] : [line, returnLine],
       isBlocked: operation === blocked,
     };

@@ -21,7 +21,7 @@ export interface SearchLimits {
 export type SearchStop = "steps" | "memory" | "time";
 
 /** The result of searching a prefix of a history. */
-export type PrefixResult = { readonly steps: number; readonly configurations: number } & (
+export type PrefixResult = { readonly steps: number } & (
   | { readonly kind: "order"; readonly order: OperationOrder }
   | { readonly kind: "none" }
   | { readonly kind: "stopped"; readonly reason: SearchStop }
@@ -73,7 +73,8 @@ export class PrefixSearch {
     if (position.isHopelessFromStart()) return this.#noOrder();
     for (;;) {
       const blocking = this.#settle();
-      if (blocking === DONE || blocking > end) return { kind: "order", order: position.order.order(), ...this.#cost() };
+      if (blocking === DONE || blocking > end)
+        return { kind: "order", order: position.order.order(), steps: position.steps };
       if (this.#isFull()) return this.#stopped("memory");
       const isNew = position.seen.add(position.state);
       this.#openFrame();
@@ -207,15 +208,11 @@ export class PrefixSearch {
   }
 
   #noOrder(): PrefixResult {
-    return { kind: "none", ...this.#cost() };
+    return { kind: "none", steps: this.#position.steps };
   }
 
   #stopped(reason: SearchStop): PrefixResult {
-    return { kind: "stopped", reason, ...this.#cost() };
-  }
-
-  #cost(): { readonly steps: number; readonly configurations: number } {
-    return { steps: this.#position.steps, configurations: this.#position.seen.size };
+    return { kind: "stopped", reason, steps: this.#position.steps };
   }
 }
 
