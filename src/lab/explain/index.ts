@@ -21,7 +21,7 @@ export type { PartitionSpan } from "./recording/partition-spans.ts";
 export { Recording } from "./recording/recording.ts";
 export type { RoleState, RoleTransition } from "./recording/role-transitions.ts";
 export { isRoutine } from "./recording/routine.ts";
-export { story } from "./story.ts";
+export { checkUnjudgedResponses, story } from "./story.ts";
 export type { OrderSummary, Story, StoryStep } from "./story-parts.ts";
 export { eventText } from "./text/event-text.ts";
 export { code, type Phrase, type PhrasePart, plainText, say } from "./text/phrase.ts";

@@ -5,43 +5,45 @@ import { checkRecorded } from "../checker/index.ts";
 import { TRACE_FORMAT, TRACE_VERSION } from "../trace/index.ts";
 import { courseNameOf, type TracedOperation } from "./recording/operations.ts";
 import type { Recording } from "./recording/recording.ts";
-import type { OrderSummary } from "./story-parts.ts";
+import type { OrderSummary, Story } from "./story-parts.ts";
 import { say } from "./text/phrase.ts";
 import { shortened, valueText } from "./text/words.ts";
 
-/** The checker's budget in model steps, about one second. Without a result by then, no order is shown. */
+/** The checker's budget in model steps, about one second. */
 const STEPS_MAX = 1_000_000;
 
 const SHOWN_MAX = 5;
 
+/** The result of checking the responses. It is empty if they are linearizable. */
+export type ResponseCheck = Pick<Story, "order" | "checkLimit">;
+
 /**
- * Returns a legal order up to the first operation that cannot be linearized. Returns undefined if the history is
- * linearizable or the budget runs out. The operations on `key` are checked first.
+ * Finds a legal order up to the first operation that cannot be linearized, or says that the budget ran out. The
+ * operations on `key` are checked first.
  */
-export function legalOrder(recording: Recording, key?: string): OrderSummary | undefined {
+export function checkResponses(recording: Recording, key?: string): ResponseCheck {
   const { all } = recording.operations;
-  const ofKey = key === undefined ? undefined : all.filter(({ invoked }) => invoked.key === key);
-  return (ofKey && summarizeOrder(ofKey)) ?? summarizeOrder(all);
+  const ofKey = key === undefined ? {} : checkOperations(all.filter(({ invoked }) => invoked.key === key));
+  return ofKey.order === undefined && ofKey.checkLimit !== "not located" ? checkOperations(all) : ofKey;
 }
 
-function summarizeOrder(operations: readonly TracedOperation[]): OrderSummary | undefined {
+function checkOperations(operations: readonly TracedOperation[]): ResponseCheck {
   // The operation that each line of the history invokes.
   const operationsByLine = new Map<number, TracedOperation>();
   const history = readTraceHistory(historyText(operations, operationsByLine));
-  if (history.kind !== "history") return undefined;
+  if (history.kind !== "history") return {};
   const result = checkRecorded(history.history, { stepsMax: STEPS_MAX });
-  if (result.verdict !== "not-linearizable") return undefined;
-  const [violation] = result.violations.toSorted((one, other) => one.blocked.line - other.blocked.line);
+  if (result.verdict === "unknown") return { checkLimit: "no verdict" };
+  if (result.verdict !== "not-linearizable") return {};
+  const located = result.violations.filter(({ isLocated }) => isLocated);
+  const [violation] = located.toSorted((one, other) => one.blocked.line - other.blocked.line);
   const blocked = violation === undefined ? undefined : operationsByLine.get(violation.blocked.line);
-  if (violation === undefined || blocked === undefined) return undefined;
+  if (violation === undefined || blocked === undefined) return { checkLimit: "not located" };
   const before = violation.prefix
     .flatMap(({ operation }) => operationsByLine.get(operation.line) ?? [])
     .slice(-SHOWN_MAX);
-  return {
-    operations: before.map(labelOperation),
-    misfit: labelOperation(blocked),
-    reason: whyBlocked(operations, blocked),
-  };
+  const reason = whyBlocked(operations, blocked);
+  return { order: { operations: before.map(labelOperation), misfit: labelOperation(blocked), reason } };
 }
 
 /**

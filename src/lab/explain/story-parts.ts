@@ -15,6 +15,8 @@ export interface Story {
   readonly toChange?: { readonly text: Phrase; readonly rule?: string };
   /** A legal order of the operations, up to the operation that cannot be linearized. */
   readonly order?: OrderSummary;
+  /** Set instead of `order` if the checker's budget ran out, either before its verdict or after finding a violation. */
+  readonly checkLimit?: "no verdict" | "not located";
   /** Instructions for reporting state; set when the replicas report none. */
   readonly toSeeMore?: { readonly text: Phrase; readonly program: string };
 }

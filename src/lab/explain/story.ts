@@ -1,7 +1,7 @@
 // The story of a failed run: the steps that led to a broken rule or a wrong answer.
 import { diagnose } from "./course/index.ts";
 import { wrongGetsOf } from "./course/wrong-gets.ts";
-import { legalOrder } from "./legal-order.ts";
+import { checkResponses, type ResponseCheck } from "./legal-order.ts";
 import type { Recording } from "./recording/recording.ts";
 import type { Story } from "./story-parts.ts";
 import { code, say } from "./text/phrase.ts";
@@ -16,11 +16,17 @@ export function story(recording: Recording): Story | undefined {
   return { ...found, toSeeMore: STATE_REPORTING_HINT };
 }
 
-/** Explains the first non-linearizable response, for traces whose producer does not check linearizability. */
+/** Checks the responses in a trace whose producer does not check them itself. */
+export function checkUnjudgedResponses(recording: Recording): ResponseCheck {
+  if (recording.isCourseRun || recording.run?.producer === SIMULATOR) return {};
+  if (recording.operations.all.length > CHECKED_OPERATIONS_MAX) return { checkLimit: "no verdict" };
+  return checkResponses(recording);
+}
+
+/** Explains the first non-linearizable response. */
 function wrongAnswerStory(recording: Recording): Story | undefined {
-  const { run, operations } = recording;
-  if (run?.producer === SIMULATOR || operations.all.length > CHECKED_OPERATIONS_MAX) return undefined;
-  const blocked = legalOrder(recording)?.misfit;
+  const { operations } = recording;
+  const blocked = checkUnjudgedResponses(recording).order?.misfit;
   const { returned, returnedEvent } = (blocked && operations.of(blocked.operation)) ?? {};
   if (returned === undefined || returnedEvent === undefined) return undefined;
   const { at, operation } = returned;
@@ -38,7 +44,6 @@ function courseStory(recording: Recording): Story | undefined {
   if (verdict === "passed" || cause === undefined) return undefined;
   const { title, proof, steps, guess, advice } = cause;
   const wrong = wrongGetsOf(recording).find(({ get }) => steps.some(({ event }) => event === get.ok.event));
-  const order = wrong && legalOrder(recording, wrong.get.invoked.key);
   const condition = guess === undefined ? "" : `A guess: ${guess.mistake}. If so: `;
   return {
     badge: verdict === "failed" ? "Failed" : "No verdict",
@@ -47,7 +52,7 @@ function courseStory(recording: Recording): Story | undefined {
     question: say`What does the trace show?`,
     steps,
     ...(advice && { toChange: { ...advice, text: say`${condition}${advice.text}` } }),
-    ...(order && { order }),
+    ...(wrong && checkResponses(recording, wrong.get.invoked.key)),
   };
 }
 

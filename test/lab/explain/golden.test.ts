@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import path from "node:path";
 import { test } from "node:test";
-import { runText } from "../../../src/cli/lab/trace/explained.ts";
+import { explainRun } from "../../../src/cli/lab/trace/explained.ts";
 import {
   changesAt,
   headline,
@@ -96,6 +96,6 @@ test("the explanation of an election links to its vote messages", () => {
 
 for (const name of ["stale-read", "lost-entry"]) {
   test(`the explanation of an injected bug matches the golden file: ${name}`, async () => {
-    golden(name, runText(recordingOf(await storedEvents(name))));
+    golden(name, explainRun(recordingOf(await storedEvents(name))).text);
   });
 }

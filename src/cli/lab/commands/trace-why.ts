@@ -3,7 +3,7 @@ import { Command } from "commander";
 import { Recording } from "../../../lab/explain/index.ts";
 import { writeStdout } from "../../../platform/terminal/index.ts";
 import { ConfigError, integer } from "../../flags.ts";
-import { momentText, runText } from "../trace/explained.ts";
+import { explainRun, momentText } from "../trace/explained.ts";
 import { time } from "../trace/flags.ts";
 import { readTrace } from "../trace/open-trace.ts";
 import { requireNodes } from "../trace/selected-events.ts";
@@ -35,7 +35,10 @@ export function traceWhyCommand(): Command {
 const HELP = `
 Examples:
   keelson trace why runs/advanced-4-6/trace.jsonl        explain why a replica failed
-  keelson trace why t.jsonl --at 8.158 --member n3       explain why n3 is the leader at that time`;
+  keelson trace why t.jsonl --at 8.158 --member n3       explain why n3 is the leader at that time
+
+Exit status: 0 explained, 2 invalid flags or trace, 3 the responses are too expensive to check
+here, so use keelson check`;
 
 async function explain(file: string, { at, event, member }: TraceWhyOptions): Promise<string> {
   if (at !== undefined && event !== undefined) throw new ConfigError("give --at or --event, not both");
@@ -47,7 +50,11 @@ async function explain(file: string, { at, event, member }: TraceWhyOptions): Pr
   if (event !== undefined && event > recording.eventCount) {
     throw new ConfigError(`--event ${event}: the trace has ${recording.eventCount} events`);
   }
-  if (at === undefined && event === undefined && member === undefined) return runText(recording);
+  if (at === undefined && event === undefined && member === undefined) {
+    const { text, isComplete } = explainRun(recording);
+    if (!isComplete) process.exitCode = 3;
+    return text;
+  }
   const moment = event ?? recording.eventAt(at ?? recording.endMs);
   return momentText(recording, { event: moment, replica: member, withEvent: event !== undefined });
 }

@@ -3,6 +3,7 @@
 import { printable } from "../../../base/index.ts";
 import { diagnosisLines } from "../../../course/report/index.ts";
 import {
+  checkUnjudgedResponses,
   diagnose,
   type Explanation,
   type ExplanationStep,
@@ -74,13 +75,26 @@ export function momentText(
 }
 
 /** Formats a run's name and verdict, followed by its diagnosis, an explanation of the violation, or its final state. */
-export function runText(recording: Recording): string {
+export function explainRun(recording: Recording): { readonly text: string; readonly isComplete: boolean } {
+  const violationStory = story(recording);
+  const { checkLimit } = violationStory ?? checkUnjudgedResponses(recording);
+  const text = runText(recording, violationStory);
+  if (checkLimit === undefined) return { text, isComplete: true };
+  return { text: `${text}\n\n${CHECK_LIMITS[checkLimit]} Run keelson check on the trace.`, isComplete: false };
+}
+
+const CHECK_LIMITS = {
+  "no verdict": "This command's checking budget is too small to decide whether the responses are linearizable.",
+  "not located":
+    "The responses are not linearizable, but the faulty operation was not located within this command's budget.",
+} as const;
+
+function runText(recording: Recording, violationStory: Story | undefined): string {
   const diagnosis = diagnose(recording);
   const { verdict, causes } = diagnosis;
   const heading = printable(`${recording.run?.name}, seed ${recording.run?.seed}: ${VERDICTS[verdict]}`);
   const diagnosed = { ...diagnosis, passed: verdict === "passed" };
   const lines = [heading, ...diagnosisLines(diagnosed, paintFor({ colors: false }))];
-  const violationStory = story(recording);
   const [cause] = causes;
   if (cause === undefined) {
     if (violationStory !== undefined) return [heading, storyText(violationStory)].join("\n");

@@ -1,5 +1,5 @@
 // Explains a non-linearizable response, or a write that was applied twice.
-import { legalOrder } from "../legal-order.ts";
+import { checkResponses } from "../legal-order.ts";
 import type { Recording } from "../recording/recording.ts";
 import { code, say, strong } from "../text/phrase.ts";
 import { entryName, valueText } from "../text/words.ts";
@@ -7,7 +7,7 @@ import { whyOperation } from "../why/why-operation.ts";
 import { type BrokenRule, brokenStep, type DraftStep, inOrder, type StoryDraft } from "./story-draft.ts";
 
 export function answerStory(recording: Recording, { event }: BrokenRule): StoryDraft | undefined {
-  const blocked = legalOrder(recording)?.misfit;
+  const blocked = checkResponses(recording).order?.misfit;
   const operation = blocked && recording.operations.of(blocked.operation);
   const why = blocked && whyOperation(recording, blocked.operation);
   if (operation === undefined || why === undefined) return undefined;

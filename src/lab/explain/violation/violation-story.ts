@@ -3,7 +3,7 @@
 import { ASSERTION_PREFIX } from "../../../base/index.ts";
 import { findRule, type StoryKind } from "../../rules/index.ts";
 import type { TraceEvent, TraceNodeId, ViolationEvent } from "../../trace/index.ts";
-import { legalOrder } from "../legal-order.ts";
+import { checkResponses } from "../legal-order.ts";
 import type { Recording } from "../recording/recording.ts";
 import type { Story, StoryStep } from "../story-parts.ts";
 import { eventText } from "../text/event-text.ts";
@@ -44,7 +44,6 @@ export function violationStory(
   const broken: BrokenRule = { ...first, replicas: replicasIn(recording, violation), rule };
   const draft = specificStory(recording, broken) ?? chainStory(recording, broken);
   const toChange = draft.toChange ?? (words && say`${words.toChange}`);
-  const order = rule?.isAboutAnswers ? legalOrder(recording) : undefined;
   const detail = draft.detail ?? (words === undefined ? reportedDetail(broken) : say`${words.harm}`);
   return {
     badge:
@@ -55,7 +54,7 @@ export function violationStory(
     question: draft.question ?? say`How did it come to this?`,
     steps: withTimeRanges(draft.steps),
     ...(toChange && { toChange: { text: toChange, ...(words?.paper !== undefined && { rule: words.paper }) } }),
-    ...(order && { order }),
+    ...(rule?.isAboutAnswers && checkResponses(recording)),
   };
 }
 
