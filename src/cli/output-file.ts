@@ -1,7 +1,7 @@
 // The rule for the output files of the lab and course commands: an output replaces only an empty file, or a file of
 // the kind that the command writes. Comparing it with the inputs is not enough, because after the slip
 // `keelson check --html *.jsonl`, the first history is no longer an input.
-import { accessSync, constants, mkdirSync, type Stats, statSync } from "node:fs";
+import { accessSync, constants, existsSync, mkdirSync, type Stats, statSync } from "node:fs";
 import path from "node:path";
 import { isSystemError, messageOf } from "../base/index.ts";
 import { type OutputKind, otherKindOf } from "../lab/trace/index.ts";
@@ -38,7 +38,7 @@ export function requireOutput(file: string, output: Output): void {
 function problemOf(file: string, { kinds, inputs = [], createsDirectory = false }: Output): string | undefined {
   const stats = statSync(file, { throwIfNoEntry: false });
   if (stats === undefined) {
-    if (createsDirectory) mkdirSync(path.dirname(file), { recursive: true });
+    if (createsDirectory && !existsSync(path.dirname(file))) mkdirSync(path.dirname(file), { recursive: true });
     accessSync(`${path.dirname(file)}/.`, constants.W_OK);
     return undefined;
   }

@@ -58,7 +58,7 @@ for (const [words, message] of [
   [["--trace", "t.jsonl"], /--trace needs --seed/],
   [["--exhaustive", "elections=2"], /--exhaustive.*Allowed: timeouts/],
   [["--exhaustive", "--seeds", "1..2"], /--exhaustive and --seeds are mutually exclusive/],
-  [["--seed", "1", "--trace", "/dev/null/t.jsonl"], /--trace: .*\/dev\/null/],
+  [["--seed", "1", "--trace", "/dev/null/t.jsonl"], /--trace \/dev\/null\/t\.jsonl: ENOTDIR/],
   [["--seed", "1", "--config", "all", "--trace", "t.jsonl"], /--trace needs a single config/],
   [["--system", "store"], /--system.*'store'.*Allowed choices are core, members/],
   [["--system", "full", "--config", "all"], /--config and --system full are mutually exclusive/],
