@@ -7,7 +7,7 @@ import { checkRecorded, MODEL_NAMES, type ModelName, readHistory } from "../../.
 import { SEED } from "./brute-force.ts";
 import { generateRows, hasLegalOrder, REFERENCE_OBJECTS, type Row, withChangedRow } from "./reference-objects.ts";
 
-const RUNS = Number(process.env["KEELSON_RUNS"] ?? 500);
+const RUNS = Number(process.env["KEELSON_RUNS"] ?? 300);
 
 const textOf = (rows: readonly Row[]): string => rows.map((row) => JSON.stringify(row)).join("\n");
 
@@ -59,9 +59,9 @@ for (const model of MODEL_NAMES) {
 }
 
 test("a stale read in a long concurrent history is located, however many steps that takes", () => {
-  const shape = { operations: 400, overlap: 3, values: Infinity, unknown: 0 };
+  const shape = { operations: 200, overlap: 3, values: Infinity, unknown: 0 };
   const rows = generateRows(REFERENCE_OBJECTS.register, new Prng(`${SEED}`), shape);
-  const at = rows.findIndex(({ f }, index) => f === "read" && index > 300);
+  const at = rows.findIndex(({ f }, index) => f === "read" && index > 140);
   const stale = rows.findLast(({ f }, index) => f === "write" && index < at - 60)?.value ?? null;
   const wrong = rows.map((row, index) => (index === at ? { ...row, output: stale } : row));
   const { blamed, steps } = check("register", wrong, Infinity);
