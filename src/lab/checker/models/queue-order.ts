@@ -131,7 +131,11 @@ class Schedule {
         if (dequeue.invokedAt <= dueAt(oldest) && this.#dequeueTime <= dueAt(oldest)) moves.push(this.#move(dequeue));
       } else if (dueAt(dequeue) < Infinity || hasSpare(copies)) {
         const enqueue = mostUrgent(copies, this.#isOrdered ? Math.min(deadline, dueAt(oldest)) : deadline);
-        if (enqueue !== undefined) moves.push(this.#move(dequeue, enqueue));
+        if (enqueue === undefined) continue;
+        const move = this.#move(dequeue, enqueue);
+        // No move can be better, so the other values of a long drain need not be examined.
+        if (move.at === this.#dequeueTime && dueAt(dequeue) === deadline && this.#isOpen(move)) return move;
+        moves.push(move);
       }
     }
     // A dequeue with an unknown outcome may have taken a value that nobody received.
@@ -142,12 +146,16 @@ class Schedule {
     const isBetter = (move: Move, best: Move): boolean =>
       awaitsEmpty && move.at !== best.at ? move.at < best.at : dueAt(move.dequeue) < dueAt(best.dequeue);
     return moves
-      .filter((move) => move.at <= deadline && !this.#deadEnds.has(this.#positionAfter(move)))
+      .filter((move) => move.at <= deadline && this.#isOpen(move))
       .reduce<Move | undefined>((best, move) => (best === undefined || isBetter(move, best) ? move : best), undefined);
   }
 
   #move(dequeue: QueueOperation, enqueue?: QueueOperation): Move {
     return { dequeue, enqueue, at: Math.max(this.#dequeueTime, dequeue.invokedAt, enqueue?.invokedAt ?? -Infinity) };
+  }
+
+  #isOpen(move: Move): boolean {
+    return this.#deadEnds.size === 0 || !this.#deadEnds.has(this.#positionAfter(move));
   }
 
   #positionAfter({ dequeue, enqueue }: Move): number {
