@@ -2,7 +2,6 @@
 // controls its timing, which Raft's safety doesn't depend on:
 //
 // - A new replica is quiet until the others have had time to start.
-// - Raft's election timer runs more slowly on a slow network.
 // - While a client waits, a follower campaigns much sooner than that timer would (leader-search.ts).
 // - A replica suspends its campaign while a better competitor's is in progress (competitors.ts).
 import { Prng } from "../../base/index.ts";
@@ -23,8 +22,6 @@ export class Elections {
   readonly #competitors: Competitors;
   /** No election starts before this time, because the other replicas may not be up yet (see quietMs). */
   #quietUntil: number;
-  /** The fraction of a tick that Raft has not been given yet. */
-  #partialTick = 0;
 
   constructor(
     parts: {
@@ -79,7 +76,8 @@ export class Elections {
   }
 
   tick(now: number, { clientsWait }: { readonly clientsWait: boolean }): void {
-    if (!this.#givesWay(now)) this.#tickRaft(now);
+    this.#node.setResendTicks(this.#timeouts.resendTicks);
+    if (!this.#givesWay(now)) this.#node.tick(now);
     this.#pingIfDue(now);
     if (this.#search.isElectionDue(now) && !this.#givesWay(now)) this.#campaign(now, { clientsWait });
   }
@@ -92,15 +90,6 @@ export class Elections {
     // A candidate with an older log won't get our vote. It suspects the leader, so check, and campaign if necessary.
     const isOutdated = message.type === "PreVote" && compareLogs(message, this.#node) < 0;
     if (isOutdated && this.#node.role !== "leader" && !this.#search.hasJustEnded(now)) this.searchLeader(now);
-  }
-
-  /** Advances Raft's timers at a pace that suits the network, by skipping some ticks. */
-  #tickRaft(now: number): void {
-    this.#node.setResendTicks(this.#timeouts.resendTicks);
-    this.#partialTick += this.#timeouts.raftPace;
-    if (this.#partialTick < 1) return;
-    this.#partialTick--;
-    this.#node.tick(now);
   }
 
   #pingIfDue(now: number): void {

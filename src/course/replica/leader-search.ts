@@ -16,8 +16,6 @@ export class LeaderSearch {
    */
   #pingAt = Number.POSITIVE_INFINITY;
   #electionAt = Number.POSITIVE_INFINITY;
-  /** Elections since the last message from a leader. */
-  #elections = 0;
   /** When `end` was last called, ms. */
   #endedAt = Number.NEGATIVE_INFINITY;
 
@@ -47,7 +45,6 @@ export class LeaderSearch {
     this.#endedAt = now;
     this.#pingAt = Number.POSITIVE_INFINITY;
     this.#electionAt = Number.POSITIVE_INFINITY;
-    this.#elections = 0;
   }
 
   /** Whether the leader was heard so recently that another replica's suspicion must be older than that message. */
@@ -70,7 +67,6 @@ export class LeaderSearch {
    * Records the start of an election. Schedules another attempt if clients are waiting, and otherwise stops the timers.
    */
   electionBegan(now: number, { clientsWait }: { clientsWait: boolean }): void {
-    this.#elections++;
     if (clientsWait) {
       this.#scheduleElection(now);
       return;
@@ -79,13 +75,9 @@ export class LeaderSearch {
     this.#electionAt = Number.POSITIVE_INFINITY;
   }
 
-  /**
-   * Schedules the next election. The delay is randomized, so that two replicas seldom start together (§5.2). It grows
-   * exponentially, because retries in a minority partition only waste messages.
-   */
+  /** Schedules the next election. The delay is randomized, so that two replicas seldom start together (§5.2). */
   #scheduleElection(now: number): void {
     const jitter = 1 + this.#random.float();
-    const backoff = 4 ** this.#elections;
-    this.#electionAt = now + this.#settings.searchTimeoutMs * jitter * backoff;
+    this.#electionAt = now + this.#settings.searchTimeoutMs * jitter;
   }
 }
