@@ -51,8 +51,9 @@ export class Leadership {
 
   /** Whether the lease proves that no other replica leads, and the store holds every committed put (§8). */
   mayRead(now: number): boolean {
-    const { lastApplied, commitIndex } = this.#node;
-    return this.#node.leadsByClock(now) && lastApplied >= Math.max(commitIndex, this.#firstIndex);
+    const { lease, lastApplied, commitIndex } = this.#node;
+    // `lease` respects the setting `leaseReads`, but holds for the time of Raft's last input.
+    return lease && this.#node.leadsByClock(now) && lastApplied >= Math.max(commitIndex, this.#firstIndex);
   }
 
   /** Calls `onConfirmed` once a read index proves that this replica leads now. Never calls it otherwise. */

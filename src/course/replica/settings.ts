@@ -65,7 +65,7 @@ export const courseSettings: ReplicaSettings = {
     resendTicks: 4,
     // Appends go to two of four followers: 1,700 messages instead of 6,600.
     replication: "thrifty",
-    // A read index needs no message while a majority has answered the leader recently: 1,700 messages instead of 2,100.
+    // A get bypasses the log while a majority has answered the leader recently: 1,700 messages instead of 2,100.
     leaseReads: true,
     clockDriftMax: 0.05,
     // A datagram holds 65,507 bytes; the fields around one entry take less than 500.
