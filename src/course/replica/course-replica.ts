@@ -45,10 +45,10 @@ export interface CourseReplicaOptions {
   /** Monotonic clock, ms; the same for all replicas. */
   readonly now: number;
   /** What this replica persisted before a restart. Without it this is its first start. */
-  readonly restored?: DurableState;
+  readonly restored?: DurableState | undefined;
   /**
-   * Persists state before any message that depends on it is sent. A replica without this function must not be
-   * restarted: it could vote twice in a term, lose entries that it has acknowledged, or answer a put again.
+   * Persists state before any message that depends on it is sent. Without this function, the other replicas ignore
+   * this one after a restart (peers.ts).
    */
   readonly persist?: (changes: DurableState) => void;
   /** Receives a short description of each action. */
@@ -77,10 +77,10 @@ export class CourseReplica {
     const isFirstStart = restored?.hardState === undefined;
 
     const node = new RaftNode({ id, seed, ...settings.raft }, { membership, ...restored }, now);
-    const peers = new Peers(others);
+    const peers = new Peers({ id, others, isRestored: restored !== undefined }, now);
     const timeouts = new Timeouts(settings, this.#roundTrip);
     const answers = new Answers({ others, doubtMs: settings.doubtMs, answered: restored?.answered });
-    const outbox = new Outbox({ id, node, answers, log });
+    const outbox = new Outbox({ id, node, answers, peers, log });
     const leadership = new Leadership(node, timeouts);
     const notices = new Notices({ node, peers, outbox, settings, timeouts });
     const responses = new Responses({ node, answers, leadership, notices, outbox, settings });
@@ -106,7 +106,8 @@ export class CourseReplica {
     if (isClientRequest(datagram)) this.#receiveRequest(datagram, now);
     else {
       const message = decodePeerMessage(datagram);
-      if (message !== undefined && this.#peers.has(message.from)) this.#receivePeer(message, now);
+      const isLeader = this.#node.role === "leader";
+      if (message !== undefined && this.#peers.admits(message, { isLeader })) this.#receivePeer(message, now);
     }
     this.#processReadys(now);
   }
@@ -161,10 +162,11 @@ export class CourseReplica {
 
   #receivePeer(message: CoursePeerMessage, now: number): void {
     const { from, raft, answered } = message;
-    this.#peers.heardFrom(from);
+    this.#peers.hear(message);
     this.#roundTrip.observe(message, now, { isLeader: this.#node.role === "leader" });
     this.#elections.endQuietPeriod(now);
     if (raft !== undefined) this.#elections.step(raft, now);
+    if (this.#node.leader !== undefined) this.#peers.leaderKnown(now);
     if (this.#leadership.isNewlyElected) this.#beginToLead(now);
     this.#responses.hear(from, answered, now);
     if (from === this.#node.leader) {

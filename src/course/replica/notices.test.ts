@@ -17,7 +17,7 @@ function notifiedAfterRequests({ gapMs }: { gapMs: number }): string[] {
   const notified: string[] = [];
   const notices = new Notices({
     node: { matchIndexOf: () => 0 },
-    peers: new Peers(["0001", "0002"]),
+    peers: new Peers({ id: "0000", others: ["0001", "0002"], isRestored: false }, 0),
     outbox: { sendNotice: (to) => notified.push(to) },
     settings: courseSettings,
     timeouts: new Timeouts(courseSettings, new RoundTrip()),

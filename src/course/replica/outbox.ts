@@ -3,20 +3,23 @@ import type { Message, RaftNode } from "../../raft/index.ts";
 import { type AnswerDatagram, BROADCAST, type CourseAddress, NO_LEADER, type RequestDatagram } from "../protocol.ts";
 import type { Answers } from "./answers.ts";
 import { encodePeerMessage, type Outgoing } from "./peer-messages.ts";
+import type { Peers } from "./peers.ts";
 
 /** The datagrams to send, in order. As the course's protocol requires, each one names the presumed leader. */
 export class Outbox {
   readonly #id: CourseAddress;
   readonly #node: Pick<RaftNode, "term" | "leader">;
   readonly #answers: Pick<Answers, "answered">;
+  readonly #peers: Pick<Peers, "startTimes">;
   readonly #log: (event: string) => void;
 
   #datagrams: Outgoing[] = [];
 
-  constructor(parts: { id: CourseAddress; node: RaftNode; answers: Answers; log: (event: string) => void }) {
+  constructor(parts: { id: CourseAddress; node: RaftNode; answers: Answers; peers: Peers; log: (event: string) => void }) {
     this.#id = parts.id;
     this.#node = parts.node;
     this.#answers = parts.answers;
+    this.#peers = parts.peers;
     this.#log = parts.log;
   }
 
@@ -58,7 +61,11 @@ export class Outbox {
 
   #sendPeer(to: CourseAddress, raft: Message | undefined, now: number): void {
     const answered = { term: this.#node.term, ...this.#answers.answered };
-    const message = { from: this.#id, answered, clock: now, raft };
+    const { startTimes } = this.#peers;
+    // The largest entry leaves no room in a datagram for the start times of the others.
+    const hasEntries = raft?.type === "AppendEntries" && raft.entries.length > 0;
+    const started = hasEntries ? { [this.#id]: startTimes[this.#id] ?? 0 } : { ...startTimes };
+    const message = { from: this.#id, answered, clock: now, started, raft };
     this.#datagrams.push(encodePeerMessage(message, { to, leader: this.#leader }));
   }
 

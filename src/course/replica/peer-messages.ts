@@ -9,12 +9,17 @@ import { type CommandFields, decodeCommand, encodeCommand, fieldsOfCommand } fro
 /** A datagram to send: the course's envelope and whatever belongs to its type. */
 export type Outgoing = JsonObject & { src: CourseAddress; dst: CourseAddress; leader: CourseAddress; type: string };
 
+/** The times at which the replicas' processes started, in ms (peers.ts). */
+export type StartTimes = Readonly<Record<CourseAddress, number>>;
+
 /** A Raft message, together with the sender's record of answered commands (answers.ts). */
 export interface CoursePeerMessage {
   readonly from: CourseAddress;
   readonly answered: AnsweredReport;
   /** The sender's clock in ms, from which the receiver learns the delay (round-trip.ts). Older releases omit it. */
   readonly clock?: number | undefined;
+  /** Includes the sender's own start time. Older releases omit it. */
+  readonly started?: StartTimes | undefined;
   /** Undefined in a notice, which carries only the record of answered commands. */
   readonly raft: Message | undefined;
 }
@@ -24,13 +29,14 @@ const NOTICE = "Answered";
 
 /** Encodes a message as a datagram. The course's protocol requires every datagram to name the presumed `leader`. */
 export function encodePeerMessage(
-  { from, answered, clock, raft }: CoursePeerMessage,
+  { from, answered, clock, started, raft }: CoursePeerMessage,
   { to, leader }: { to: CourseAddress; leader: CourseAddress },
 ): Outgoing {
   const message = {
     ...encodeFields(raft),
     answered: [answered.term, answered.through, ...answered.doubtful],
     ...(clock !== undefined && { clock }),
+    ...(started !== undefined && { started }),
     src: from,
     dst: to,
     leader,
@@ -50,10 +56,10 @@ function encodeFields(raft: Message | undefined): JsonObject {
 /** Decodes another replica's datagram. Returns undefined if it isn't a peer message, or is corrupt. */
 export function decodePeerMessage(datagram: JsonObject): CoursePeerMessage | undefined {
   const { sum, ...message } = datagram;
-  const { src: from, dst: to, type } = message;
+  const { src: from, dst: to, type, clock, started } = message;
   const answered = decodeReport(message.answered);
   if (sum !== checksum(message) || !isAddress(from) || !isAddress(to) || answered === undefined) return undefined;
-  const common = { from, answered, ...(typeof message.clock === "number" && { clock: message.clock }) };
+  const common = { from, answered, ...(typeof clock === "number" && { clock }), ...(isStartTimes(started) && { started }) };
   if (type === NOTICE) return { ...common, raft: undefined };
   const fields = fieldsOf.get(String(type));
   if (fields === undefined) return undefined;
@@ -64,6 +70,10 @@ export function decodePeerMessage(datagram: JsonObject): CoursePeerMessage | und
     decoded[name] = value;
   }
   return { ...common, raft: { type, from, to, ...decoded } as Message };
+}
+
+function isStartTimes(value: unknown): value is StartTimes {
+  return typeof value === "object" && value !== null && Object.values(value).every(isCount);
 }
 
 /** Decodes [term, through, ...doubtful]: all commands up to index `through` are answered, except perhaps `doubtful`. */

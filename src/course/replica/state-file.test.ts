@@ -12,7 +12,8 @@ import { encodeCommand } from "./store.ts";
 const root = temporaryDirectory();
 
 const hardState = { currentTerm: 3, votedFor: "0002", commitIndex: 1 };
-test("StateFile is empty on the first start", () => {
+test("StateFile tells the first start from a restart, even if nothing was saved", () => {
+  assert.equal(open("first").restored, undefined);
   assert.deepEqual(open("first").restored, {});
 });
 
@@ -32,14 +33,14 @@ test("StateFile does not restore a vote that a new term cleared", () => {
   const file = open("vote");
   save(file, { hardState });
   save(file, { hardState: { currentTerm: 4, votedFor: undefined, commitIndex: 1 } });
-  assert.deepEqual(open("vote").restored.hardState, { currentTerm: 4, votedFor: undefined, commitIndex: 1 });
+  assert.deepEqual(open("vote").restored?.hardState, { currentTerm: 4, votedFor: undefined, commitIndex: 1 });
 });
 
 test("StateFile truncates the log when saved entries overlap existing ones", () => {
   const file = open("replace");
   save(file, { entries: [noOp(1, 1), command(2, 1), command(3, 1)] });
   save(file, { entries: [noOp(2, 2)] });
-  assert.deepEqual(open("replace").restored.entries, [noOp(1, 1), noOp(2, 2)]);
+  assert.deepEqual(open("replace").restored?.entries, [noOp(1, 1), noOp(2, 2)]);
 });
 
 test("StateFile reads a version 1 file and upgrades it", () => {
@@ -70,13 +71,25 @@ test("StateFile distinguishes a get from a put of an empty value", () => {
     return { index: at + 1, term: 1, type: "command", command } as const;
   });
   save(open("gets"), { entries });
-  assert.deepEqual(open("gets").restored.entries, entries);
+  assert.deepEqual(open("gets").restored?.entries, entries);
 });
 
 test("StateFile keeps saved state across two restarts", () => {
   save(open("twice"), { entries: [noOp(1, 1)], hardState });
   save(open("twice"), { entries: [command(2, 3)] });
   assert.deepEqual(open("twice").restored, { entries: [noOp(1, 1), command(2, 3)], hardState });
+});
+
+test("StateFile loads a long log in linear time", () => {
+  const cpuMsToLoad = (length: number) => {
+    const file = open(`long-${length}`);
+    for (let index = 1; index <= length; index++) save(file, { entries: [noOp(index, 1)] });
+    const before = process.threadCpuUsage();
+    assert.equal(open(`long-${length}`).restored?.entries?.length, length);
+    return process.threadCpuUsage(before).user / 1000;
+  };
+  // Quadratic loading takes 400 times as long.
+  assert.ok(cpuMsToLoad(20_000) < 80 * Math.max(5, cpuMsToLoad(1_000)));
 });
 
 test("StateFile writes nothing for an empty update", () => {
@@ -93,11 +106,11 @@ test("StateFile drops a last line that is truncated at any offset", () => {
   const line = contents("torn").slice(whole.length);
   for (let length = 0; length < line.length; length++) {
     overwrite("torn", whole + line.slice(0, length));
-    assert.deepEqual(open("torn").restored.entries, [noOp(1, 1)], `${length} of ${line.length} characters`);
+    assert.deepEqual(open("torn").restored?.entries, [noOp(1, 1)], `${length} of ${line.length} characters`);
   }
   // Appending works again after recovery has rewritten the file.
   save(open("torn"), { entries: [command(2, 5)] });
-  assert.deepEqual(open("torn").restored.entries, [noOp(1, 1), command(2, 5)]);
+  assert.deepEqual(open("torn").restored?.entries, [noOp(1, 1), command(2, 5)]);
 });
 
 test("StateFile rejects corruption before the last line, and reports the file and line", () => {

@@ -22,8 +22,8 @@ export class StateFileError extends Error {
 /** The durable state of one replica. */
 export class StateFile {
   readonly #descriptor: number;
-  /** The state that was found; empty at the first start. */
-  readonly restored: DurableState;
+  /** The state that was found; undefined at the first start. */
+  readonly restored: DurableState | undefined;
 
   /** Opens (or creates) `directory`/state.jsonl. Throws StateFileError when it cannot be understood. */
   constructor(directory: string) {
@@ -32,7 +32,7 @@ export class StateFile {
     this.restored = load(path);
     // Each start rewrites the file without a torn line and without replaced entries.
     const temporaryPath = `${path}.new`;
-    writeFileSync(temporaryPath, `${[header, ...encode(this.restored)].join("\n")}\n`);
+    writeFileSync(temporaryPath, `${[header, ...encode(this.restored ?? {})].join("\n")}\n`);
     renameSync(temporaryPath, path);
     this.#descriptor = openSync(path, "a");
   }
@@ -51,19 +51,22 @@ function encode({ entries = [], hardState, answered }: DurableState): string[] {
   return [JSON.stringify({ entries: encodedEntries, hardState, answered })];
 }
 
-function load(path: string): DurableState {
+function load(path: string): DurableState | undefined {
   const text = readIfPresent(path);
-  if (text === undefined) return {};
+  if (text === undefined) return undefined;
   const lines = text.split("\n");
   // The text after the last line end is a torn line, or empty.
   lines.pop();
   const [first = "", ...rest] = lines;
   if (!readableHeaders.includes(first))
     throw new StateFileError(`${path} is not a state file of this version; remove it to start with an empty state`);
+  const entries: Entry[] = [];
   let state: DurableState = {};
   for (const [at, line] of rest.entries()) {
     try {
-      state = append(state, parse(line));
+      const changes = parse(line);
+      replaceEntries(entries, changes.entries ?? []);
+      state = { ...state, ...changes, entries };
     } catch (cause) {
       const lineNumber = at + 2; // line 1 is the header
       throw new StateFileError(`${path}:${lineNumber} is corrupt; the replica's state cannot be trusted`, { cause });
@@ -72,16 +75,13 @@ function load(path: string): DurableState {
   return state;
 }
 
-/** Applies the changes of one line to the state. New entries replace the log from their first index on. */
-function append(state: DurableState, { entries: added = [], ...rest }: DurableState): DurableState {
-  let keptEntries = state.entries ?? [];
-  const [firstAdded] = added;
-  if (firstAdded !== undefined) keptEntries = keptEntries.filter(({ index }) => index < firstAdded.index);
-  const entries = [...keptEntries, ...added];
-  // The log is never compacted, so its indexes must count up from 1.
-  const hasGap = entries.some(({ index }, position) => index !== position + 1);
-  if (hasGap) throw new TypeError("the log has a gap in its indexes");
-  return { ...state, ...rest, entries };
+/** Replaces the log from the first added index on. The log is never compacted, so its indexes count up from 1. */
+function replaceEntries(log: Entry[], added: readonly Entry[]): void {
+  if (added[0] !== undefined) log.splice(added[0].index - 1);
+  for (const entry of added) {
+    if (entry.index !== log.length + 1) throw new TypeError("the log has a gap in its indexes");
+    log.push(entry);
+  }
 }
 
 function parse(text: string): DurableState {

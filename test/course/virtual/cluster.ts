@@ -74,6 +74,12 @@ export class Cluster {
     this.#replicas.delete(id);
   }
 
+  /** Kills a replica, and starts it again without its persisted state. */
+  restartBlank(id: string): void {
+    this.#disks.delete(id);
+    this.start(id);
+  }
+
   /** Stops a replica's ticks, and queues its incoming messages until `resume` is called. */
   pause(id: string): void {
     this.#paused.set(id, []);
