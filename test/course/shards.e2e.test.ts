@@ -46,6 +46,12 @@ test("a course shard resumes after kill -9, and every merged report format conta
   assert.ok(merge.stdout.startsWith(formatSummary(results, { colors: false })), merge.stdout);
   assert.equal(merge.status, 1);
 
+  const again = await keelson(shard(1));
+  assert.deepEqual([again.status, again.stderr], [1, ""], "runs and reports are not changes to the replica");
+
+  writeFileSync(at("forgotten.py"), "pass\n");
+  assert.match((await keelson(shard(1))).stderr, /^keelson: --resume: forgotten\.py has changed since shards\/1\.json/);
+
   appendFileSync(at("kv.sh"), "# resubmitted\n");
   const changed = await keelson(shard(1));
   assert.match(

@@ -47,7 +47,7 @@ async function run(
   test: string,
   { replica, silence = false, config_directory, view = false }: CourseRunOptions,
 ): Promise<void> {
-  const { command } = findReplica(replica, { isGraded: true });
+  const { command } = findReplica(replica);
   const isAll = test === "all";
   const configs = loadConfigs(
     isAll ? COURSE_CONFIGS.map((name) => path.join(config_directory, `${name}.json`)) : [test],

@@ -2,8 +2,9 @@
 // each run.
 import { readFileSync } from "node:fs";
 import { ShardRuns } from "../../course/report/index.ts";
-import { filesOfReplica, type LoadedCourseConfig, type RunResult } from "../../course/runner/index.ts";
+import { filesOfReplica, type LoadedCourseConfig, PROJECT_FILES_MAX, ProjectFiles, type RunResult } from "../../course/runner/index.ts";
 import { digestOf, provenanceOf, writeReportFile } from "../../lab/shards/index.ts";
+import { writeStderr } from "../../platform/terminal/index.ts";
 import { ConfigError } from "../flags.ts";
 import { PACKAGE_ROOT, packageVersion } from "../package.ts";
 import { type ShardFlags, shardOf } from "../shard-flags.ts";
@@ -14,6 +15,7 @@ export interface CourseShardFlags extends ShardFlags {
   readonly resume?: boolean;
   readonly seed?: number;
   readonly repeat: number;
+  readonly out: string;
   readonly report?: readonly ReportRequest[];
   readonly lenient?: boolean;
   readonly view?: boolean;
@@ -45,6 +47,9 @@ export function openShard(
   const { resume = false, lenient = false, repeat } = flags;
   const shard = shardOf(flags) ?? (resume ? { index: 1, count: 1 } : undefined);
   if (shard === undefined) return undefined;
+  const project = new ProjectFiles({ command: replica, outDirectory: flags.out });
+  if (project.isIncomplete)
+    writeStderr(`keelson: only the first ${PROJECT_FILES_MAX} files of this directory are checked for changes\n`);
   const runs = new ShardRuns({
     ...shard,
     provenance: provenanceOf({ root: PACKAGE_ROOT, version: packageVersion() }),
@@ -56,7 +61,7 @@ export function openShard(
       seed: requireFirstSeed(loaded, flags),
     })),
     repeat,
-  });
+  }, project);
   if (resume) for (const file of jsonReportFiles(flags)) runs.resume(file);
   writeJsonReports(runs, flags);
   return runs;
@@ -64,7 +69,7 @@ export function openShard(
 
 /** Adds a result to the shard and its report. */
 export function recordResult(runs: ShardRuns, result: RunResult, flags: CourseShardFlags): void {
-  runs.add(result);
+  runs.finish(result);
   writeJsonReports(runs, flags);
 }
 

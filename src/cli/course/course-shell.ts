@@ -42,7 +42,7 @@ it is also 1 if a command failed, or a replica crashed or sent an invalid messag
 Documentation: ${manualPage("course/shell")}`;
 
 async function run({ replica, replicas, timeout, out }: ShellFlags): Promise<void> {
-  const { command, notice } = findReplica(replica, { isGraded: false });
+  const { command, notice } = findReplica(replica, { fallsBack: true });
   requireDirectory("--out", out);
   killReplicasOnSignals();
   // If stdout is a closed pipe, the process exits before the remaining commands run, which counts as a failure.

@@ -76,13 +76,13 @@ async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
   const steps = selectSteps(names, stepsFor(isCourse ? {} : { protocol }));
   if (!isCourse && flags.replica === undefined)
     throw new ConfigError(`--protocol ${protocol} needs your node's command, such as --replica "python3 raft.py"`);
-  const { command, notice } = findReplica(flags.replica, { isGraded: reports.length > 0 });
+  const { command } = findReplica(flags.replica);
   requireDirectory("--out", flags.out);
   requireReportOutputs(reports, { json: "a report of keelson course steps" });
   killReplicasOnSignals();
   failWhenOutputIsClosed();
   const seed = String(flags.seed ?? randomInt(1_000_000_000));
-  writeStdout(`${notice ?? `Testing ${command.text}`}\n`);
+  writeStdout(`Testing ${command.text}\n`);
   const checklist = new Checklist(steps);
   const replayFlags = [...(isCourse ? [] : ["--protocol", protocol]), "--seed", seed, "--replica", command.text];
   const results = await runSteps(steps, {
@@ -99,7 +99,6 @@ async function run(names: readonly string[], flags: StepsFlags): Promise<void> {
   for (const { format, file } of reports)
     writeFileSync(file, STEP_REPORT_FORMATS[format]({ replica: command.text, seed, steps: results }));
   await finishSteps(results, flags);
-  if (notice !== undefined) writeStdout(`${notice}\n`);
 }
 
 /** Returns the named steps in catalogue order. Throws ConfigError for an unknown name. */

@@ -32,7 +32,6 @@ interface CourseOptions extends CourseShardFlags {
   readonly replica?: string;
   readonly jobs: number;
   readonly trace?: string;
-  readonly out: string;
 }
 
 /** The options of `runConfigs`. */
@@ -80,9 +79,6 @@ const HELP = `
 The course is Northeastern University's CS 3700 or CS 4730. If your replica is not
 finished yet, use \`keelson course steps\` to test one rule at a time.
 
-If the current directory contains no replica, the command prints a notice and tests
-Keelson's own replica. With --report or --shard, a missing replica is an error.
-
 Each run creates a directory runs/CONFIG-SEED with result.json, one log per replica,
 and the merged log run.log. To read the merged log in columns, run
 \`keelson course log DIRECTORY\`. The seed determines the requests, crashes, partitions
@@ -100,16 +96,14 @@ async function runCourse(names: readonly string[], options: CourseOptions): Prom
   const { report: reports = [] } = options;
   const configs = loadConfigs(names);
   requireShardable(options, configs);
-  const isGraded = reports.length > 0 || options.shard !== undefined;
-  const { command, notice } = findReplica(options.replica, { isGraded });
+  const { command } = findReplica(options.replica);
   requireDirectory("--out", options.out);
   requireReportOutputs(reports, { json: "a report of keelson course" });
   if (options.trace !== undefined) requireTraceOutput(options.trace);
   const shard = openShard(options, { configs, replica: command.text });
   killReplicasOnSignals();
   failWhenOutputIsClosed();
-  if (notice !== undefined) writeStdout(`${notice}\n`);
-  else if (options.replica === undefined) writeStderr(`Testing ${command.text}\n`);
+  if (options.replica === undefined) writeStderr(`Testing ${command.text}\n`);
   const total = shard === undefined ? configs.length * options.repeat : shard.size - shard.results.length;
   const display = new ProgressDisplay(process.stderr, { total });
   const newResults = await runConfigs(configs, command, {
@@ -125,7 +119,6 @@ async function runCourse(names: readonly string[], options: CourseOptions): Prom
     if (shard === undefined || format !== "json") writeFileSync(file, REPORT_FORMATS[format](results));
   }
   await finishRuns(results, options);
-  if (notice !== undefined) writeStdout(`${notice}\n`);
 }
 
 /** Prints one run in full, or a summary of several. */

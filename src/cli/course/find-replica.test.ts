@@ -28,7 +28,7 @@ describe("the default replica", () => {
       [{ "4730kvstore": 0o755, "3700kvstore": "4730kvstore" }, "./3700kvstore"],
     ] as const) {
       enter(files);
-      const { command, notice } = findReplica(undefined, { isGraded: true });
+      const { command, notice } = findReplica(undefined);
       assert.deepEqual([command.text, notice], [expected, undefined]);
     }
   });
@@ -42,16 +42,16 @@ describe("the default replica", () => {
       [{ "3700kvstore": 0o755, "4730kvstore": 0o755 }, /both .* choose one with --replica/],
     ] as const) {
       enter(files);
-      for (const isGraded of [true, false]) assert.throws(() => findReplica(undefined, { isGraded }), message);
+      for (const fallsBack of [true, false]) assert.throws(() => findReplica(undefined, { fallsBack }), message);
     }
   });
 
-  test("findReplica falls back to Keelson's replica with a notice, but never for a graded run", () => {
+  test("findReplica falls back to Keelson's replica with a notice, but only on request", () => {
     enter({});
-    assert.throws(() => findReplica(undefined, { isGraded: true }), /no replica to test/);
-    assert.match(findReplica(undefined, { isGraded: false }).notice ?? "", /Keelson's own replica/);
-    assert.equal(findReplica(path.join(ROOT, "3700kvstore"), { isGraded: true }).notice, undefined);
+    assert.throws(() => findReplica(undefined), /no replica to test.*Keelson's own replica is .*3700kvstore$/);
+    assert.match(findReplica(undefined, { fallsBack: true }).notice ?? "", /Keelson's own replica/);
+    assert.equal(findReplica(path.join(ROOT, "3700kvstore")).notice, undefined);
     process.chdir(ROOT);
-    assert.equal(findReplica(undefined, { isGraded: true }).notice, undefined);
+    assert.equal(findReplica(undefined).notice, undefined);
   });
 });

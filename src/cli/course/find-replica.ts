@@ -29,18 +29,18 @@ export function replicaOption(): Option {
 /** The replica under test. */
 export interface FoundReplica {
   readonly command: ReplicaCommand;
-  /** A line to print before and after the results if Keelson's own replica is used as a fallback. */
+  /** A line to print if Keelson's own replica is used as a fallback. */
   readonly notice: string | undefined;
 }
 
 /**
- * Resolves and builds the replica from --replica (`given`), or else the one in the working directory. Falls back to
- * Keelson's own replica only if no file there looks like a replica and the run is not graded. Warns on stderr
- * if that replica will run from its sources. Throws ConfigError.
+ * Resolves and builds the replica from --replica (`given`), or else the one in the working directory. With `fallsBack`,
+ * which is for commands that give no verdict, uses Keelson's own replica if no file there looks like a replica. Warns on
+ * stderr if that replica will run from its sources. Throws ConfigError.
  */
-export function findReplica(given: string | undefined, { isGraded }: { readonly isGraded: boolean }): FoundReplica {
+export function findReplica(given: string | undefined, { fallsBack = false } = {}): FoundReplica {
   const chosen = given ?? findDefaultProgram();
-  const resolved = resolveReplica(chosen ?? fallbackReplica({ isGraded }));
+  const resolved = resolveReplica(chosen ?? fallbackReplica({ fallsBack }));
   const result = resolved.ok ? buildReplica(resolved.command) : resolved;
   if (!result.ok) throw new ConfigError(given === undefined ? result.problem : `--replica: ${result.problem}`);
   const { command } = result;
@@ -71,11 +71,12 @@ function findDefaultProgram(): string | undefined {
   return present[0];
 }
 
-function fallbackReplica({ isGraded }: { readonly isGraded: boolean }): string {
+function fallbackReplica({ fallsBack }: { readonly fallsBack: boolean }): string {
   const similar = readdirSync(".").filter((name) => NEAR_MISS.test(name));
-  if (similar.length === 0 && !isGraded) return OWN_REPLICA;
+  if (similar.length === 0 && fallsBack) return OWN_REPLICA;
   const problem = `no replica to test: there is no ${DEFAULT_REPLICAS} in ${process.cwd()}`;
   const advice = similar.length === 0 ? "; build yours" : `, only ${similar.join(", ")}; build or rename it`;
   const script = similar.find((name) => name.endsWith(".py")) ?? "kv.py";
-  throw new ConfigError(`${problem}${advice}, or give its command, such as --replica "python3 ${script}"`);
+  const own = similar.length === 0 ? `; Keelson's own replica is ${OWN_REPLICA}` : "";
+  throw new ConfigError(`${problem}${advice}, or give its command, such as --replica "python3 ${script}"${own}`);
 }

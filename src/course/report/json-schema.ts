@@ -70,6 +70,7 @@ const run = z.object({
 const shard = SHARD.safeExtend({
   provenance: PROVENANCE,
   replica: z.object({ command: z.string(), digest: z.string() }),
+  files: z.record(z.string(), z.string()).optional(),
   lenient: z.boolean(),
   configs: z.array(z.object({ name: z.string(), digest: z.string(), seed: z.int() })).min(1),
   repeat: z.int().min(1).max(10_000),

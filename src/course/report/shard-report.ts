@@ -3,6 +3,7 @@
 // Real processes have nondeterministic timing, so results differ between executions. Merging guarantees only that the
 // shards together contain the same runs as the unsharded command, each exactly once and in the same order. All reports
 // and summaries are computed from that list.
+import { printable } from "../../base/index.ts";
 import {
   checkedReport,
   hasContent,
@@ -18,6 +19,7 @@ import {
   type Shard,
   shardRange,
 } from "../../lab/shards/index.ts";
+import type { FileDigests, ProjectFiles } from "../runner/processes/project-files.ts";
 import type { ReportedRun } from "../runner/result/result.ts";
 import { JSON_FORMAT, type JsonReport, jsonReportOf } from "./json.ts";
 import { JSON_FIELDS } from "./json-schema.ts";
@@ -27,6 +29,8 @@ export interface CourseShard extends Shard {
   readonly provenance: Provenance;
   /** The command as the user gave it, and a digest of the files that it names. */
   readonly replica: { readonly command: string; readonly digest: string };
+  /** The files of the replica's project. Absent up to release 0.8. */
+  readonly files?: FileDigests | undefined;
   readonly lenient: boolean;
   /** The configs of all shards. Each runs with `repeat` seeds from `seed` on. */
   readonly configs: readonly { readonly name: string; readonly digest: string; readonly seed: number }[];
@@ -45,9 +49,12 @@ export class ShardRuns {
   readonly #shard: CourseShard;
   /** In the order of the plan; undefined until the run has finished. */
   readonly #results: Map<string, ReportedRun | undefined>;
+  /** Undefined if the shard was read from a report. */
+  readonly #project: ProjectFiles | undefined;
 
-  constructor(shard: CourseShard) {
+  constructor(shard: CourseShard, project?: ProjectFiles) {
     this.#shard = shard;
+    this.#project = project;
     const { configs, repeat } = shard;
     const { start, end } = shardRange(shard, configs.length * repeat);
     const all = configs.flatMap(({ name, seed }) =>
@@ -67,7 +74,8 @@ export class ShardRuns {
 
   get report(): ShardReport {
     const report = jsonReportOf(this.results);
-    return { ...report, passed: report.passed && report.runs.length === this.size, shard: this.#shard };
+    const shard = { ...this.#shard, ...(this.#project && { files: this.#project.digests }) };
+    return { ...report, passed: report.passed && report.runs.length === this.size, shard };
   }
 
   /** Whether the run belongs to this shard and has no result yet. */
@@ -79,13 +87,22 @@ export class ShardRuns {
     this.#results.set(keyOf(result), result);
   }
 
-  /** Loads earlier results from `file`, if any. Throws ReportError if their build, settings or runs do not match. */
+  /** Adds the result of a run that has just ended. */
+  finish(result: ReportedRun): void {
+    this.#project?.runEnded();
+    this.add(result);
+  }
+
+  /** Loads earlier results from `file`, if any. Throws ReportError if their build, settings, replica or runs do not match. */
   resume(file: string): void {
     if (!hasContent(file)) return;
     const { report } = asCourseReport(readReportFile(file));
     if (report.shard === undefined)
       throw new ReportError(`--resume: ${file} was written without --shard or --resume; use another --report file`);
     requireResumable({ file, ...originOf(report.shard) }, originOf(this.#shard));
+    const changed = report.runs.length === 0 ? undefined : this.#project?.resume(report.shard.files ?? {});
+    if (changed !== undefined)
+      throw new ReportError(`--resume: ${printable(changed)} has changed since ${file} was written; delete that report`);
     this.addReport({ file, report });
   }
 
@@ -119,8 +136,21 @@ export function mergeRuns(parts: readonly ReportFile<ShardReport>[]): readonly R
     return { file, ...originOf(shard), shard, results: runs.results, runs: report.runs.length, runsDue: runs.size };
   });
   requireSameOrigin(shards);
+  requireSameFiles(shards);
   requireEveryShard(shards);
   return shards.toSorted((one, other) => one.shard.index - other.shard.index).flatMap(({ results }) => results);
+}
+
+/** Compares only the files that two shards have in common, because each omits those that changed during its runs. */
+function requireSameFiles(shards: readonly { readonly file: string; readonly shard: CourseShard }[]): void {
+  const seen = new Map<string, { readonly file: string; readonly digest: string }>();
+  for (const { file, shard } of shards) {
+    for (const [name, digest] of Object.entries(shard.files ?? {})) {
+      const first = seen.getOrInsert(name, { file, digest });
+      if (first.digest !== digest)
+        throw mergeError(`${first.file} and ${file} tested different versions of ${printable(name)}`);
+    }
+  }
 }
 
 function originOf(shard: CourseShard): Origin {
