@@ -54,7 +54,10 @@ test("a put is acknowledged after a restart if the leader crashed before its res
 });
 
 /** Lets `holder` and `leader` commit a put without `absent`. Then the leader dies, and `holder` loses its state. */
-function loseStateOfHolder(cluster: Cluster, { leader, holder, absent }: Record<"leader" | "holder" | "absent", string>) {
+function loseStateOfHolder(
+  cluster: Cluster,
+  { leader, holder, absent }: Record<"leader" | "holder" | "absent", string>,
+) {
   cluster.isLost = ({ src, dst }) => src === absent || dst === absent;
   cluster.put(leader, { key: "K", value: "acknowledged", MID: "M" });
   cluster.runUntil(() => cluster.answersTo("M").includes("ok"));

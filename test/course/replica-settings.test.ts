@@ -47,7 +47,9 @@ for (const [name, effect] of Object.entries(RAFT_EFFECTS))
   testEffect(name, effect, { raft: { ...courseSettings.raft, [name]: effect.value } });
 
 test("without leaseReads, every get goes through the log", () => {
-  const { cluster, leader } = elected({ settings: { ...courseSettings, raft: { ...courseSettings.raft, leaseReads: false } } });
+  const { cluster, leader } = elected({
+    settings: { ...courseSettings, raft: { ...courseSettings.raft, leaseReads: false } },
+  });
   const { lastIndex } = cluster.replica(leader).raft;
   cluster.get(leader, { key: "K", MID: "G" });
   assert.deepEqual([cluster.answersTo("G"), cluster.replica(leader).raft.lastIndex], [["ok "], lastIndex + 1]);
@@ -158,7 +160,10 @@ function leaseMs(settings: ReplicaSettings): number {
   const { cluster, leader } = elected({ settings });
   cluster.put(leader, { key: "K", value: "1" });
   cluster.isLost = () => true;
-  return msUntil(cluster, () => cluster.answersTo(cluster.get(leader, { key: "K", MID: `${cluster.now}` })).length === 0);
+  return msUntil(
+    cluster,
+    () => cluster.answersTo(cluster.get(leader, { key: "K", MID: `${cluster.now}` })).length === 0,
+  );
 }
 
 function retryMs(settings: ReplicaSettings): number {

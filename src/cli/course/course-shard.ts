@@ -2,7 +2,13 @@
 // each run.
 import { readFileSync } from "node:fs";
 import { ShardRuns } from "../../course/report/index.ts";
-import { filesOfReplica, type LoadedCourseConfig, PROJECT_FILES_MAX, ProjectFiles, type RunResult } from "../../course/runner/index.ts";
+import {
+  filesOfReplica,
+  type LoadedCourseConfig,
+  PROJECT_FILES_MAX,
+  ProjectFiles,
+  type RunResult,
+} from "../../course/runner/index.ts";
 import { digestOf, provenanceOf, writeReportFile } from "../../lab/shards/index.ts";
 import { writeStderr } from "../../platform/terminal/index.ts";
 import { ConfigError } from "../flags.ts";
@@ -50,18 +56,21 @@ export function openShard(
   const project = new ProjectFiles({ command: replica, outDirectory: flags.out });
   if (project.isIncomplete)
     writeStderr(`keelson: only the first ${PROJECT_FILES_MAX} files of this directory are checked for changes\n`);
-  const runs = new ShardRuns({
-    ...shard,
-    provenance: provenanceOf({ root: PACKAGE_ROOT, version: packageVersion() }),
-    replica: { command: replica, digest: digestOf(filesOfReplica(replica).map((file) => readFileSync(file))) },
-    lenient,
-    configs: configs.map((loaded) => ({
-      name: loaded.config.name,
-      digest: digestOf([JSON.stringify(loaded.config)]),
-      seed: requireFirstSeed(loaded, flags),
-    })),
-    repeat,
-  }, project);
+  const runs = new ShardRuns(
+    {
+      ...shard,
+      provenance: provenanceOf({ root: PACKAGE_ROOT, version: packageVersion() }),
+      replica: { command: replica, digest: digestOf(filesOfReplica(replica).map((file) => readFileSync(file))) },
+      lenient,
+      configs: configs.map((loaded) => ({
+        name: loaded.config.name,
+        digest: digestOf([JSON.stringify(loaded.config)]),
+        seed: requireFirstSeed(loaded, flags),
+      })),
+      repeat,
+    },
+    project,
+  );
   if (resume) for (const file of jsonReportFiles(flags)) runs.resume(file);
   writeJsonReports(runs, flags);
   return runs;

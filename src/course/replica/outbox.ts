@@ -15,7 +15,13 @@ export class Outbox {
 
   #datagrams: Outgoing[] = [];
 
-  constructor(parts: { id: CourseAddress; node: RaftNode; answers: Answers; peers: Peers; log: (event: string) => void }) {
+  constructor(parts: {
+    id: CourseAddress;
+    node: RaftNode;
+    answers: Answers;
+    peers: Peers;
+    log: (event: string) => void;
+  }) {
     this.#id = parts.id;
     this.#node = parts.node;
     this.#answers = parts.answers;

@@ -59,7 +59,12 @@ export function decodePeerMessage(datagram: JsonObject): CoursePeerMessage | und
   const { src: from, dst: to, type, clock, started } = message;
   const answered = decodeReport(message.answered);
   if (sum !== checksum(message) || !isAddress(from) || !isAddress(to) || answered === undefined) return undefined;
-  const common = { from, answered, ...(typeof clock === "number" && { clock }), ...(isStartTimes(started) && { started }) };
+  const common = {
+    from,
+    answered,
+    ...(typeof clock === "number" && { clock }),
+    ...(isStartTimes(started) && { started }),
+  };
   if (type === NOTICE) return { ...common, raft: undefined };
   const fields = fieldsOf.get(String(type));
   if (fields === undefined) return undefined;

@@ -102,7 +102,9 @@ export class ShardRuns {
     requireResumable({ file, ...originOf(report.shard) }, originOf(this.#shard));
     const changed = report.runs.length === 0 ? undefined : this.#project?.resume(report.shard.files ?? {});
     if (changed !== undefined)
-      throw new ReportError(`--resume: ${printable(changed)} has changed since ${file} was written; delete that report`);
+      throw new ReportError(
+        `--resume: ${printable(changed)} has changed since ${file} was written; delete that report`,
+      );
     this.addReport({ file, report });
   }
 

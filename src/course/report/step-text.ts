@@ -99,7 +99,9 @@ function adviceSections(result: CompletedStep, earlier: readonly StepResult[]): 
     const attempts = count(otherAttempts.length + 1, "attempt");
     return [
       ["verdict", `${attempts} gave no verdict, so this rule is untested: ${rule}`],
-      ["check", result.advice],
+      attempt.otherAdvice === undefined
+        ? ["check", `To check the rule by hand: ${result.advice}`]
+        : ["next", attempt.otherAdvice],
     ];
   }
   if (withholdsAdvice(result, attempt)) {

@@ -10,8 +10,8 @@ export {
 } from "./campaign.ts";
 export { type ConfigResult, type CourseConfig, parseConfig } from "./config/config.ts";
 export { killAllReplicas } from "./processes/process-groups.ts";
-export { buildReplica } from "./processes/replica-build.ts";
 export { type FileDigests, PROJECT_FILES_MAX, ProjectFiles } from "./processes/project-files.ts";
+export { buildReplica } from "./processes/replica-build.ts";
 export { filesOfReplica, type ReplicaCommand, resolveReplica } from "./processes/replica-command.ts";
 export { ProgressDisplay } from "./progress-display.ts";
 export type { ReportedRun, RunResult } from "./result/result.ts";

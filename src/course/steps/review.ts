@@ -38,6 +38,15 @@ const SELF_NAMING_ADVICE =
 
 const SETUP_ELECTION_ADVICE = `An election appears to have failed; the steps \`elect\` and \`re-elect\` test elections. ${reElect.advice}`;
 
+/** A part of every observation that a step could not be staged because no replica campaigned. */
+const NO_CAMPAIGN = "to start an election";
+
+const NO_CAMPAIGN_ADVICE = [
+  "This step needs an election that the tester did not see.",
+  ...(["no-election", "requests-delay-election"] as const).map(possibleCause),
+  "Possible: the tester does not recognize your vote requests. To check, give their type a name that contains `vote`.",
+].join("\n");
+
 const EVENTS_PER_YIELD = 2000;
 
 /** Returns the attempt, updated with the findings from its trace. The trace must begin with its run event. */
@@ -65,14 +74,24 @@ function applyEvidence(step: Step, original: Attempt, evidence: StepEvidence): A
   if (disagreesOnLeaderField(step, attempt) && evidence.selfNaming !== undefined)
     return { ...attempt, proof: evidence.selfNaming.text, otherAdvice: SELF_NAMING_ADVICE };
   if (lacksLeaderInSetup(attempt, evidence)) return { ...attempt, otherAdvice: SETUP_ELECTION_ADVICE };
+  if (attempt.outcome === "not-staged" && attempt.observed?.includes(NO_CAMPAIGN))
+    return { ...attempt, otherAdvice: NO_CAMPAIGN_ADVICE };
+  // A log comparison that is too strict lets no candidate win.
+  if (attempt.outcome === "stuck" && evidence.endsLeaderless && isTestedBy(step, "vote-without-log-check"))
+    return { ...attempt, otherAdvice: `No candidate appears to have won an election. ${step.advice}` };
   const counterEvidence = failedAfterSetup(attempt) ? findCounterEvidence(step, attempt, evidence) : undefined;
   if (counterEvidence === undefined) return attempt;
-  const possibleCauses = counterEvidence.fitting
-    .map(mistakeOf)
-    .map(({ mistake, check }) => `Possible: ${mistake}. To check, ${check}.`);
   const subject = counterEvidence.reliesOnGuessedFields ? "If the guess is right, a violation" : "A violation";
-  const otherAdvice = [`${subject} of this step's rule would not explain this trace.`, ...possibleCauses].join("\n");
+  const otherAdvice = [
+    `${subject} of this step's rule would not explain this trace.`,
+    ...counterEvidence.fitting.map(possibleCause),
+  ].join("\n");
   return { ...attempt, proof: counterEvidence.text, otherAdvice };
+}
+
+function possibleCause(kind: MistakeKind): string {
+  const { mistake, check } = mistakeOf(kind);
+  return `Possible: ${mistake}. To check, ${check}.`;
 }
 
 /** Whether the attempt timed out because the replicas named different leaders. Maelstrom's nodes name none. */

@@ -14,6 +14,8 @@ export const UNDETECTED_BUGS: readonly string[] = [
   // `follower-timer` cannot tell this from a design that sends nothing while idle, and passes with a note.
   "A follower checks its election timer only when a message arrives, but a candidate's timer works.",
   "A candidate clears its votes only when it learns of a leader, so votes carry over from a failed election.",
+  "A vote request resets the election timer, even if it is rejected.",
+  "A leader commits an entry that a majority of the responsive replicas has, instead of a majority of all.",
   // A reply may cover only the entries that are known to match the leader's log.
   "A follower responds to an append with the last index of its own log, instead of the last index of the append.",
   // Only a conflicting entry may cause a truncation.

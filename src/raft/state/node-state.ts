@@ -1,4 +1,4 @@
-// The part of a replica's state (raft.ts) that holds its id, its role and its timers.
+// The part of a replica's state (raft.ts) that holds its id, its role and its election timer.
 import type { NodeId } from "../entry.ts";
 
 /** The roles of §5.2, and the one that PreVote adds (dissertation §9.6). */

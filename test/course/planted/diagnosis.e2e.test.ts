@@ -16,7 +16,12 @@ const SEEDS = Array.from({ length: 12 }, (_, at) => String(at + 1));
 const FAILED_RUNS = 2;
 
 /** Kinds that indicate a lower score or insufficient evidence, rather than a violation. */
-const NON_VIOLATION_KINDS: readonly CauseKind[] = ["too-many-messages", "requests-dropped", "unknown"];
+const NON_VIOLATION_KINDS: readonly CauseKind[] = [
+  "too-many-messages",
+  "duplicate-responses",
+  "requests-dropped",
+  "unknown",
+];
 
 const checkedClaims = new Set<string>();
 

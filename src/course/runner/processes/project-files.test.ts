@@ -24,7 +24,10 @@ function write(files: Files): void {
 }
 
 /** Returns the file that prevents resuming after one run, and changes before, during and after that run. */
-function changedFile({ before = {}, during = {}, after = {} }: Partial<Record<"before" | "during" | "after", Files>>, command = "./3700kvstore") {
+function changedFile(
+  { before = {}, during = {}, after = {} }: Partial<Record<"before" | "during" | "after", Files>>,
+  command = "./3700kvstore",
+) {
   const directory = path.join(temporaryDirectory(), "student");
   mkdirSync(directory);
   process.chdir(directory);
@@ -38,7 +41,12 @@ function changedFile({ before = {}, during = {}, after = {} }: Partial<Record<"b
 }
 
 test("a changed, deleted or added source file is a change to the replica, and so is a changed data file", () => {
-  for (const after of [{ "lib/raft.py": "edit" }, { "lib/raft.py": undefined }, { "new.go": "" }, { "timeouts.json": "[2]" }])
+  for (const after of [
+    { "lib/raft.py": "edit" },
+    { "lib/raft.py": undefined },
+    { "new.go": "" },
+    { "timeouts.json": "[2]" },
+  ])
     assert.equal(changedFile({ after }), Object.keys(after)[0]);
 });
 
@@ -48,7 +56,10 @@ test("an edit of a source file during a run is a change to the replica", () => {
 
 test("the files next to a program in another directory belong to the replica", () => {
   const before = { "../other/kv.py": "import raft", "../other/raft.py": "code" };
-  assert.equal(changedFile({ before, after: { "../other/raft.py": "edit" } }, "python3 ../other/kv.py"), "../other/raft.py");
+  assert.equal(
+    changedFile({ before, after: { "../other/raft.py": "edit" } }, "python3 ../other/kv.py"),
+    "../other/raft.py",
+  );
 });
 
 test("files that runs write, here or on another machine, are not changes to the replica", () => {

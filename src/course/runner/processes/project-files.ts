@@ -16,8 +16,10 @@ export const PROJECT_FILES_MAX = 10_000;
 const FILE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Hidden files, dependencies, build caches, logs, and reports that are being written. */
-const IGNORED_NAME = /^(?:\..*|node_modules|venv|target|__pycache__|nohup\.out|output\.txt|.*\.(?:log|part|jsonl\.gz))$/;
-const SOURCE_NAME = /(?:^|\/)Makefile$|\.(?:py|[cm]?[jt]s|go|rs|java|kt|scala|c|cc|cpp|h|hpp|cs|rb|exs?|erl|hs|ml|rkt|lua|pl|sh)$/;
+const IGNORED_NAME =
+  /^(?:\..*|node_modules|venv|target|__pycache__|nohup\.out|output\.txt|.*\.(?:log|part|jsonl\.gz))$/;
+const SOURCE_NAME =
+  /(?:^|\/)Makefile$|\.(?:py|[cm]?[jt]s|go|rs|java|kt|scala|c|cc|cpp|h|hpp|cs|rb|exs?|erl|hs|ml|rkt|lua|pl|sh)$/;
 /** The beginning of a report or trace in any of Keelson's formats. */
 const REPORT_HEAD = /"format": ?"keelson-|"stdout_visibility":|<testsuites /;
 const REPORT_HEAD_BYTES = 1024;

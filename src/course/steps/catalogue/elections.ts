@@ -44,7 +44,8 @@ export const elect: Step = {
   symptoms: ["stuck"],
   advice:
     "Add a term, a random election timeout, and messages to request and grant votes. Count the candidate's own " +
-    'vote, and have the winner notify the other replicas. Set the "leader" field of every message to the leader\'s ' +
+    "vote, remain a candidate until you see a leader or a higher term, " +
+    'and have the winner notify the other replicas. Set the "leader" field of every message to the leader\'s ' +
     'ID, or to FFFF if the leader is unknown. Respond to clients with "fail" for now; the step `no-leader` ' +
     "replaces this later.",
   lesson: "election",
@@ -100,7 +101,7 @@ export const reElect: Step = {
   advice:
     "Keep the election timer running on followers and candidates, and choose a new random timeout each time. Clear " +
     "votedFor whenever the term increases, even on a candidate. Three of five votes are enough, including the " +
-    "candidate's own.",
+    "candidate's own. If voters compare logs, send your real last index and term, and accept an equal log.",
   lesson: "split-vote",
   *run(cluster) {
     const { leader } = yield* startElected(cluster);

@@ -23,9 +23,8 @@ export const lateAppend: Step = {
     "in an AppendEntries request, its log does not change (§5.3, §5.5, Figure 2).",
   symptoms: ["wrong", "exited"],
   advice:
-    "Don't truncate your log after prevLogIndex on every AppendEntries request. Skip each entry that you already " +
-    "have with the same index and term, and truncate only at the first entry whose term differs. A request without " +
-    "entries never truncates the log.",
+    "Skip each entry that you already have with the same index and term, and truncate your log only at the first " +
+    "entry whose term differs. A request without entries never truncates the log.",
   stricter: "The grader never delays or duplicates messages.",
   lesson: "log-repair",
   *run(cluster) {

@@ -43,7 +43,7 @@ export const olderLog: Step = {
   symptoms: ["wrong", "exited"],
   advice:
     "Before you vote, compare the terms of the last entries in both logs, not the current terms. Compare the log " +
-    "lengths only if those terms are equal.",
+    "lengths only if those terms are equal. If a voter requires both, every election can fail.",
   stricter: "The grader's partitions rarely leave a longer log with the minority.",
   lesson: "log-repair",
   *run(cluster) {

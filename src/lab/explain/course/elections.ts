@@ -230,7 +230,7 @@ export function outdatedLeader(
       ],
       evidence:
         voteText ?? "A majority may have stored the put, and a candidate needs at least one vote from that majority.",
-      candidates: ["commit-quorum", "election-quorum"],
+      candidates: ["no-consistency-check", "commit-quorum", "election-quorum"],
     };
   }
   return undefined;

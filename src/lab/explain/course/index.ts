@@ -11,12 +11,12 @@ import { causesOfStep } from "./failed-step.ts";
 import { causeOf, distinctFindings, type RankedFinding, type RuleFinding } from "./finding.ts";
 import { findingsWithCaveats } from "./guessed-fields.ts";
 import { type LeadershipSpan, leadershipsOf } from "./leadership.ts";
+import { lostCreditFindings } from "./lost-credit.ts";
 import { isMistake } from "./mistakes.ts";
 import { crashes, earlyMessage, isStorm, messageCount, protocolViolations } from "./processes.ts";
 import { earlyAnswers, noReplication } from "./replication.ts";
-import { lacksProgress, rankStalls, stallsOf } from "./stalls.ts";
+import { lacksProgress, stallsOf } from "./stalls.ts";
 import { blockingReceive, needlessElections } from "./timers.ts";
-import { failAnswers } from "./unanswered.ts";
 import { explainWrongGets } from "./wrong-gets.ts";
 
 /** These violations invalidate responses or exclude a replica from the run, so they fully explain missing responses. */
@@ -150,16 +150,6 @@ function wrongAnswers(
 
 function hasViolated({ violations }: Recording, rules: readonly string[]): boolean {
   return violations.some(({ violation }) => rules.includes(violation.rule));
-}
-
-/** Explains the metrics in which a passed run missed full credit. The runner itself warns about duplicate responses. */
-function lostCreditFindings(recording: Recording): readonly (RuleFinding | undefined)[] {
-  const lostCredit = (name: string): boolean | undefined =>
-    recording.verdict?.scores?.some(({ metric, tier }) => metric === name && (tier === "partial" || tier === "none"));
-  return [
-    ...(lostCredit("failures") ? [failAnswers(recording), ...rankStalls(recording, [])] : []),
-    lostCredit("total_msgs") ? messageCount(recording) : undefined,
-  ];
 }
 
 /**

@@ -137,25 +137,32 @@ export const MISTAKES = {
     mistake: "the election timer does not fire, or fires too late",
     step: "re-elect",
     check:
-      "print each election timeout: the timer must fire even if no datagram arrives, and rejecting a vote request " +
-      "must not reset it",
+      "print each election timeout: the timer must fire on followers and candidates, even if no datagram arrives, " +
+      "and neither a client's request nor a rejected vote request may reset it",
     advice:
       "Start an election if you hear from no leader within the election timeout, and start another if that " +
       "election has no winner (§5.2).",
   },
+  "requests-delay-election": {
+    mistake: "a client's request resets the election timer",
+    check: "print the type of each message that resets the timer",
+    advice: "Reset the election timer only when you hear from the leader, grant a vote or start an election (§5.2).",
+  },
   "votes-not-counted": {
-    mistake: "the candidate does not recognize the votes, or waits for more than a majority",
+    mistake: "the candidate does not recognize the votes, gives up too early, or waits for more than a majority",
     step: "re-elect",
     check: "print each vote that the candidate counts, and the number that it needs",
     advice:
-      "Handle the message type of vote replies, and become the leader as soon as a majority has voted, including " +
-      "the candidate (§5.2).",
+      "Handle the message type of vote replies, and remain a candidate until you see a leader or a higher term. " +
+      "Become the leader as soon as a majority has voted, including the candidate (§5.2).",
   },
   "votes-withheld": {
-    mistake: "voters withhold votes that they should grant",
+    mistake: "voters withhold votes that they should grant, or vote requests understate the candidate's log",
     step: "re-elect",
-    check: "print the reason whenever you reject a vote request",
-    advice: "Clear votedFor when the term increases, and vote for the first candidate whose log is up-to-date (§5.2).",
+    check: "print votedFor, and the last log term and index of both replicas, whenever you reject a vote request",
+    advice:
+      "Clear votedFor when the term increases. Send the term and index of your last entry in each vote request, " +
+      "and vote for the first candidate whose log is at least as up-to-date as yours (§5.2, §5.4.1).",
   },
   "no-step-down": {
     mistake: "a leader does not step down when it sees a higher term",
@@ -176,6 +183,12 @@ export const MISTAKES = {
     advice:
       "After a rejection, decrease the follower's nextIndex, and immediately resend the entries from there in " +
       "batches (§5.3).",
+  },
+  "no-consistency-check": {
+    mistake: "a follower accepts entries although it lacks the entry before them",
+    step: "catch-up",
+    check: "print prevLogIndex and the follower's last index whenever it accepts entries",
+    advice: "Reject an AppendEntries request unless your log has an entry with prevLogTerm at prevLogIndex (§5.3).",
   },
   "no-truncation": {
     mistake: "a follower keeps entries that conflict with the leader's",
@@ -225,14 +238,29 @@ export const MISTAKES = {
     step: "held-requests",
     check: "print the pending requests whenever the leader changes",
     advice:
-      "Step down if no majority has responded within an election timeout. Queue each request, and serve or " +
-      "redirect it once a leader is known, because clients never retry an unanswered request.",
+      "Queue each request that you cannot serve, and serve or redirect it once a leader is known, because clients " +
+      "never retry an unanswered request. This includes the pending requests of a leader that loses its majority.",
   },
   "fail-answers": {
     mistake: 'a replica answers "fail" while no leader is known',
     step: "no-leader",
     check: 'print the current leader whenever you respond with "fail"',
     advice: "Hold requests while no leader is known, and serve or redirect them once there is one.",
+  },
+  "leader-fails-requests": {
+    mistake: 'the leader answers "fail" to a valid request, such as a put of an existing key or a get of a missing one',
+    check: 'print the request and the reason whenever you respond with "fail"',
+    advice: 'Let a put replace an existing value, and respond to a get of a missing key with "ok" and an empty value.',
+  },
+  "duplicate-responses": {
+    mistake: "a request gets more than one response",
+    check: "print the MID and the role at each response",
+    advice: "Respond to each MID only once. A redirect or a failure counts as its response.",
+  },
+  "waits-for-timer": {
+    mistake: "the leader waits for a timer or a heartbeat before it sends entries, resends lost ones, or responds",
+    check: "print the time when a request arrives, when its entry is sent, when it is committed, and when you respond",
+    advice: "Send a new entry immediately, and respond as soon as it is committed.",
   },
   "too-many-messages": {
     mistake: "the replicas send more messages than the config allows",

@@ -167,7 +167,17 @@ function explainLeaderless(recording: Recording, period: Period): RuleFinding {
   if (recording.peers.some((one) => isWithin(period, one) && mayBeElectionMessage(one)))
     return { kind: "unknown", title, proof, steps, candidates: ["votes-not-counted", "votes-withheld"] };
   const evidence = `They started ${campaigns.length === 0 ? "no" : "only one"} election in that time.`;
-  return { kind: "no-election", title, proof, steps, evidence, candidates: ["blocking-receive"] };
+  // A request would have woken a replica that waits without a timeout.
+  const candidate = receivesRequests(recording, period) ? "requests-delay-election" : "blocking-receive";
+  return { kind: "no-election", title, proof, steps, evidence, candidates: [candidate] };
+}
+
+/** Whether clients sent requests to a replica of the majority in the second half of a period. */
+function receivesRequests(recording: Recording, { from, to }: Period): boolean {
+  const secondHalf = { from: (from + to) / 2, to };
+  return recording.operations.all.some(({ attempts }) =>
+    attempts.some((attempt) => isWithin(secondHalf, attempt) && hasMajority(recording, attempt.to, attempt.at)),
+  );
 }
 
 /** Whether a message may belong to an election, although it is not a vote request with a term. */

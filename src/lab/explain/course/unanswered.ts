@@ -6,7 +6,7 @@ import { majoritySize } from "../recording/reach.ts";
 import type { Recording } from "../recording/recording.ts";
 import { count, listText, seconds } from "../text/words.ts";
 import { lacks } from "./elections.ts";
-import type { FindingWithRequests, RuleFinding, UnansweredRequest } from "./finding.ts";
+import { type FindingWithRequests, mostCommon, type RuleFinding, type UnansweredRequest } from "./finding.ts";
 import { hasMajority, isRunning, leaderAt, partitionMoment } from "./leadership.ts";
 import { answeredOperations, requestLabel } from "./replication.ts";
 
@@ -18,6 +18,9 @@ const EXAMINED_MS = 3000;
 
 /** Log repair is considered stuck or slow after this many rejections. */
 const REJECTIONS_MIN = 3;
+
+/** The "leader" field of a replica that knows no leader. */
+const NO_LEADER = "FFFF";
 
 type Circumstance = Pick<RuleFinding, "kind" | "evidence" | "candidates"> & {
   /** Completes a sentence that starts like "7 of 9 unanswered requests". */
@@ -44,14 +47,17 @@ export function failAnswers({ operations }: Recording): RuleFinding | undefined 
   const failed = operations.all.flatMap(
     ({ attempts }) => attempts.flatMap(({ answers }) => answers).find(({ type }) => type === "fail") ?? [],
   );
-  const [first] = failed;
+  const [first] = mostCommon(failed, ({ from, leader }) => (leader === from ? "itself" : leader === NO_LEADER));
   if (first === undefined) return undefined;
-  const text = `${first.from} sent the first one at ${seconds(first.at)}.`;
+  const { from, leader, at, event } = first;
+  const named = leader === NO_LEADER ? "no leader" : `${leader === from ? "itself" : leader} as the leader`;
+  const text = `For example, ${from} sent one at ${seconds(at)}, in which it named ${named}.`;
+  const candidate = leader === from ? "leader-fails-requests" : "wrong-redirect";
   return {
-    kind: "fail-answers",
+    ...(leader === NO_LEADER ? { kind: "fail-answers" } : { kind: "unknown", candidates: [candidate] }),
     title: `${count(failed.length, "request")} got the answer "fail"`,
     proof: `The client retries immediately, and each such response counts as a failure. ${text}`,
-    steps: [{ event: first.event, name: "Failed", text, isBroken: true }],
+    steps: [{ event, name: "Failed", text, isBroken: true }],
   };
 }
 
@@ -110,7 +116,7 @@ function circumstanceWithoutStableLeader(
     return unknown("were last sent when no majority remained connected");
   if (later > recording.endedAt) {
     if (request.attempts.length < ATTEMPTS_MAX) return unknown("were last sent in the run's last second");
-    return { ...unknown("were repeatedly redirected or rejected"), candidates: ["wrong-redirect"] };
+    return retriedEndlessly(recording, request);
   }
   if (answers.length > 0) return unknown("got an answer other than ok");
   if (!isRunning(recording, replica, at) || !isRunning(recording, replica, later)) {
@@ -128,6 +134,16 @@ function circumstanceWithoutStableLeader(
   return isLasting
     ? undefined
     : heldRequest("went to a leader that was already deposed, or lost leadership within a second");
+}
+
+/** Classifies a request by the last response to its many attempts. */
+function retriedEndlessly(recording: Recording, { attempts }: UnansweredRequest["request"]): Circumstance {
+  const { type, from, leader, at = 0 } = attempts.findLast(({ answers }) => answers.length > 0)?.answers[0] ?? {};
+  if (type === "fail" && leader === from)
+    return { kind: "unknown", words: 'repeatedly got "fail" from a leader', candidates: ["leader-fails-requests"] };
+  // Without a leader, no redirect can be right.
+  const candidate = leaderAt(recording, at) === undefined ? "no-election" : "wrong-redirect";
+  return { kind: "unknown", words: "were repeatedly redirected or rejected", candidates: [candidate] };
 }
 
 /** Returns the start time of the last promptly acknowledged put. By then, the cluster had recovered from any fault. */
