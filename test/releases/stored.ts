@@ -167,7 +167,7 @@ export function base64(text: string): string {
  * Summarizes a course replica's state: its term, vote and log positions. The commands are omitted, because their
  * encoding differs between releases.
  */
-export function outlineOf({ restored: { hardState, entries = [] } }: Pick<StateFile, "restored">): string {
+export function outlineOf({ restored: { hardState, entries = [] } = {} }: Pick<StateFile, "restored">): string {
   const log = entries.map(({ index, term, type }) => `${index}/${term} ${type}`).join(", ");
   return `term ${hardState?.currentTerm}, vote ${hardState?.votedFor}, commit ${hardState?.commitIndex}: ${log}`;
 }

@@ -79,7 +79,7 @@ test("a request at a partitioned leader counts as dropped only after recovery, e
     recorded(run.events, { passed: true, failed: [], scores: [{ metric: "failures", tier: "none" }] }),
   );
   assert.deepEqual(kindsOf(diagnosis), ["requests-dropped"]);
-  assert.match(diagnosis.causes[0]?.advice?.text ?? "", /^Step down/);
+  assert.match(diagnosis.causes[0]?.advice?.text ?? "", /^Queue each request.* should step down/);
 });
 
 test('the diagnosis reports "fail" responses only if they lower the score', () => {

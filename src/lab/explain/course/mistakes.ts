@@ -239,7 +239,7 @@ export const MISTAKES = {
     check: "print the pending requests whenever the leader changes",
     advice:
       "Queue each request that you cannot serve, and serve or redirect it once a leader is known, because clients " +
-      "never retry an unanswered request. This includes the pending requests of a leader that loses its majority.",
+      "never retry an unanswered request. A leader should step down if no majority responds within an election timeout.",
   },
   "fail-answers": {
     mistake: 'a replica answers "fail" while no leader is known',
