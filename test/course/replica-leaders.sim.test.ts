@@ -5,7 +5,7 @@ import { courseSettings } from "../../src/course/replica/settings.ts";
 import type { Cluster } from "./virtual/cluster.ts";
 import { elected, minute, successor } from "./virtual/elected.ts";
 
-const { handOverMs, doubtMs, noticesUnderLoss } = courseSettings;
+const { handOverMs, doubtMs } = courseSettings;
 
 /** Sends a request to a follower, so that it notices the missing leader and starts an election sooner. */
 function triggerElection(cluster: Cluster, id: string): void {
@@ -48,36 +48,12 @@ test("an acknowledged put gets no duplicate response after the leader and anothe
   }
 });
 
-test("the leader sends an Answered notice to one follower, or to several for batches and lossy links", () => {
+test("the leader sends one Answered notice, to a follower that has the put", () => {
   const { cluster, leader } = elected();
-  const notices = () => cluster.sent.filter(({ type }) => type === "Answered").length;
-  const noticesAfter = (act: () => void) => {
-    const before = notices();
-    act();
-    cluster.run(100);
-    return notices() - before;
-  };
-  let puts = 0;
-  const put = () => cluster.put(leader, { key: "K", value: String(++puts) });
-  const putWithLoss = () => {
-    cluster.isLost = ({ type }) => type === "AppendEntries";
-    put();
-    cluster.run(30);
-    cluster.isLost = () => false;
-  };
-  assert.equal(noticesAfter(put), 1);
-  const putTwo = () => {
-    cluster.isHeld = ({ type }) => type === "AppendEntriesResponse";
-    put();
-    put();
-    cluster.isHeld = () => false;
-    cluster.release(({ matchIndex }) => matchIndex === cluster.replica(leader).raft.lastIndex);
-  };
-  assert.equal(noticesAfter(putTwo), noticesUnderLoss);
-  for (let lossy = 0; lossy < 3; lossy++) noticesAfter(putWithLoss);
-  assert.equal(noticesAfter(put), noticesUnderLoss);
-  for (let clean = 0; clean < 8; clean++) noticesAfter(put);
-  assert.equal(noticesAfter(put), 1);
+  const before = cluster.sent.length;
+  cluster.put(leader, { key: "K", value: "1" });
+  const notified = cluster.sent.slice(before).filter(({ type }) => type === "Answered");
+  assert.deepEqual(notified.map(({ dst }) => cluster.replica(dst).raft.lastIndex), [cluster.replica(leader).raft.lastIndex]);
 });
 
 test("if a new leader cannot tell whether a put was acknowledged, it delays only gets of that key", () => {

@@ -20,7 +20,6 @@ const EFFECTS: Readonly<Record<Exclude<keyof ReplicaSettings, "raft">, Effect>> 
   handOverMs: { value: 900, increases: waitInMinorityMs },
   doubtMs: { value: 2_000, decreases: waitInDoubtMs },
   noticeGapMs: { value: 500, decreases: messagesForPuts },
-  noticesUnderLoss: { value: 1, decreases: messagesForBatch },
   resendTicksMax: { value: 5, increases: messagesOnSlowNetwork },
 };
 
@@ -134,14 +133,6 @@ function sendPuts(cluster: Cluster, leader: string): void {
 function messagesForPuts(settings: ReplicaSettings): number {
   const { cluster, leader } = elected({ settings });
   return messagesDuring(cluster, () => sendPuts(cluster, leader));
-}
-
-function messagesForBatch(settings: ReplicaSettings): number {
-  const { cluster, leader } = elected({ settings });
-  cluster.isHeld = ({ type }) => type === "AppendEntriesResponse";
-  for (const value of ["1", "2"]) cluster.put(leader, { key: "K", value });
-  const { lastIndex } = cluster.replica(leader).raft;
-  return messagesDuring(cluster, () => cluster.release(({ matchIndex }) => matchIndex === lastIndex));
 }
 
 function messagesOnSlowNetwork(settings: ReplicaSettings): number {

@@ -135,7 +135,7 @@ export class ClientRequests {
     const { src: client, MID, key } = request;
     const value = request.type === "put" ? request.value : undefined;
     const result = this.#node.propose(encodeCommand({ client, MID, key, value }), now);
-    if (result.accepted) this.#responses.proposed({ index: result.index, term: result.term, at: now, request });
+    if (result.accepted) this.#responses.proposed({ index: result.index, term: result.term, request });
     else this.#outbox.respond(client, { type: "fail", MID });
   }
 }

@@ -82,7 +82,7 @@ export class CourseReplica {
     const answers = new Answers({ others, doubtMs: settings.doubtMs, answered: restored?.answered });
     const outbox = new Outbox({ id, node, answers, peers, log });
     const leadership = new Leadership(node, timeouts);
-    const notices = new Notices({ node, peers, outbox, settings, timeouts });
+    const notices = new Notices({ node, peers, outbox, settings });
     const responses = new Responses({ node, answers, leadership, notices, outbox, settings });
 
     this.#node = node;
@@ -205,7 +205,7 @@ export class CourseReplica {
 
   #apply(entry: Entry, now: number): void {
     // A request whose entry was replaced by another leader's was never applied, so it can be served again.
-    for (const request of this.#responses.takeOverwritten(entry, now)) {
+    for (const request of this.#responses.takeOverwritten(entry)) {
       this.#requests.addAgain(request, now);
       this.#serveOrFindLeader(request, now);
     }

@@ -6,8 +6,6 @@ import type { RequestDatagram } from "../protocol.ts";
 export interface Proposal {
   readonly index: number;
   readonly term: number;
-  /** When it was proposed, ms. */
-  readonly at: number;
   readonly request: RequestDatagram;
 }
 
@@ -19,18 +17,16 @@ export class Proposals {
   }
 
   /**
-   * Removes and returns the proposals whose outcome a committed entry decides: the one in that entry, and those that
-   * can never commit. These have the same index and another term, or a later index and an older term, because terms
-   * never decrease in a log.
+   * Removes the proposals whose outcome a committed entry decides, and returns those that can never commit. These have
+   * the same index and another term, or a later index and an older term, because terms never decrease in a log.
    */
-  settle({ index, term }: Entry): { committed: Proposal | undefined; overwritten: Proposal[] } {
+  settle({ index, term }: Entry): Proposal[] {
     const isOverwritten = (proposal: Proposal) => {
       if (proposal.index === index) return proposal.term !== term;
       return proposal.index > index && proposal.term < term;
     };
-    const committed = this.#pending.find((proposal) => proposal.index === index && proposal.term === term);
     const overwritten = this.#pending.filter(isOverwritten);
-    this.#pending = this.#pending.filter((proposal) => proposal !== committed && !isOverwritten(proposal));
-    return { committed, overwritten };
+    this.#pending = this.#pending.filter((proposal) => proposal.index !== index && !isOverwritten(proposal));
+    return overwritten;
   }
 }

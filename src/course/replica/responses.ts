@@ -66,10 +66,8 @@ export class Responses {
   }
 
   /** Records that `entry` is committed, and returns the proposed requests that can therefore never commit. */
-  takeOverwritten(entry: Entry, now: number): RequestDatagram[] {
-    const { committed, overwritten } = this.#proposals.settle(entry);
-    if (committed !== undefined) this.#notices.committed({ tookMs: now - committed.at });
-    return overwritten.map(({ request }) => request);
+  takeOverwritten(entry: Entry): RequestDatagram[] {
+    return this.#proposals.settle(entry).map(({ request }) => request);
   }
 
   /** Records a command that the store has applied. */
@@ -132,6 +130,6 @@ export class Responses {
       const { client, MID } = command;
       this.#outbox.respond(client, { type: "ok", MID, ...(result !== undefined && { value: result }) });
     }
-    if (due.length > 0) this.#notices.send({ responses: due.length }, now);
+    if (due.length > 0) this.#notices.send(now);
   }
 }

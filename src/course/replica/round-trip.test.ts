@@ -6,22 +6,22 @@ import { RoundTrip } from "./round-trip.ts";
 const follower = { isLeader: false };
 
 test("RoundTrip learns from the first message, and follows the delay in both directions", () => {
-  assert.equal(estimate([]).upperQuartileMs, 0);
-  assert.equal(estimate([200]).upperQuartileMs, 400);
-  assert.equal(estimate([...Array(20).fill(1), ...Array(6).fill(200)]).upperQuartileMs, 400);
-  assert.equal(estimate([...Array(20).fill(200), ...Array(13).fill(1)]).upperQuartileMs, 2);
+  assert.equal(estimate([]).usualMs, 0);
+  assert.equal(estimate([200]).usualMs, 400);
+  assert.equal(estimate([...Array(20).fill(1), ...Array(13).fill(200)]).usualMs, 400);
+  assert.equal(estimate([...Array(20).fill(200), ...Array(13).fill(1)]).usualMs, 2);
 });
 
 test("RoundTrip ignores the backlog after a pause", () => {
   const roundTrip = estimate([1, 1, 1]);
   for (let clock = 1_000; clock < 9_000; clock += 100) roundTrip.observe({ clock, raft: undefined }, 9_000, follower);
   roundTrip.observe({ clock: 9_099, raft: undefined }, 9_100, follower);
-  assert.equal(roundTrip.upperQuartileMs, 2);
+  assert.equal(roundTrip.usualMs, 2);
 });
 
 test("RoundTrip is bounded, whatever the sender's clock says", () => {
-  assert.equal(estimate([60_000]).upperQuartileMs, 5_000);
-  assert.equal(estimate([-60_000]).upperQuartileMs, 0);
+  assert.equal(estimate([60_000]).usualMs, 5_000);
+  assert.equal(estimate([-60_000]).usualMs, 0);
 });
 
 /** Observes one message every 100 ms. */

@@ -38,12 +38,8 @@ interface Sample {
 export class RoundTrip {
   readonly #samples: Sample[] = [];
   #sampledAt = Number.NEGATIVE_INFINITY;
-  #upperQuartileMs = 0;
-
   /** The upper quartile of the samples, which allows for jitter but ignores outliers. 0 before any message. */
-  get upperQuartileMs(): number {
-    return this.#upperQuartileMs;
-  }
+  #upperQuartileMs = 0;
 
   /** The shortest recent round trip. It ignores messages that were held back, and falls as soon as the delay does. */
   get shortestMs(): number {

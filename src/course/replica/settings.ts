@@ -28,8 +28,6 @@ export interface ReplicaSettings {
    * append carries the same information soon enough.
    */
   readonly noticeGapMs: number;
-  /** The number of followers that receive a notice while links lose messages. Otherwise one does. */
-  readonly noticesUnderLoss: number;
   /** The limit up to which `raft.resendTicks` grows with the round trip. */
   readonly resendTicksMax: number;
   readonly raft: Omit<Partial<RaftConfig>, "id"> &
@@ -48,9 +46,6 @@ export const courseSettings: ReplicaSettings = {
   doubtMs: 10_000,
   // A notice after every response would cost 2,100 messages instead of 1,700, and would miss the bonus on lossy links.
   noticeGapMs: 67,
-  // A single notice would save 350 messages in advanced-2 and advanced-3, but cause 0.25 duplicate responses per run
-  // instead of 0.03. Then 2 % of the runs would have several duplicates, instead of 0.2 %.
-  noticesUnderLoss: 3,
   // On a very slow network, a few needless retries per second cost less than waiting a round trip after each loss.
   resendTicksMax: 25,
   raft: {
