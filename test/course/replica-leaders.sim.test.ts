@@ -53,7 +53,10 @@ test("the leader sends one Answered notice, to a follower that has the put", () 
   const before = cluster.sent.length;
   cluster.put(leader, { key: "K", value: "1" });
   const notified = cluster.sent.slice(before).filter(({ type }) => type === "Answered");
-  assert.deepEqual(notified.map(({ dst }) => cluster.replica(dst).raft.lastIndex), [cluster.replica(leader).raft.lastIndex]);
+  assert.deepEqual(
+    notified.map(({ dst }) => cluster.replica(dst).raft.lastIndex),
+    [cluster.replica(leader).raft.lastIndex],
+  );
 });
 
 test("if a new leader cannot tell whether a put was acknowledged, it delays only gets of that key", () => {

@@ -33,10 +33,11 @@ const FIRST_STEPS: readonly string[] = ["hello", "init"];
 
 /** Whether the report omits all advice, because a crash or an invalid message says nothing about a rule of Raft. */
 export function withholdsAdvice(
-  { name }: Pick<Step, "name">,
+  { name, symptoms }: Pick<Step, "name" | "symptoms">,
   { outcome, hasInvalidMessage = false }: Attempt,
 ): boolean {
-  return (outcome === "exited" || hasInvalidMessage) && !FIRST_STEPS.includes(name);
+  const breaksProtocol = hasInvalidMessage || (outcome === "protocol" && !symptoms.includes(outcome));
+  return (outcome === "exited" || breaksProtocol) && !FIRST_STEPS.includes(name);
 }
 
 /** Whether an attempt failed in a way that is typical of breaking the step's rule. */

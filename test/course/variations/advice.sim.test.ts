@@ -23,6 +23,7 @@ const STEP_CASES: readonly Case<string>[] = [
   ["reply-counts-one", "minority-waits", /acknowledged that specific entry/],
   ["overwrite-fails", "store", /A later put to the same key replaces the value/],
   ["request-starts-election", "no-leader", /Queue the requests/],
+  ["no-return-after-redirect", "re-elect", /Fix the invalid message first/, /votedFor/],
   ["one-heartbeat", "heartbeat", /several times per election timeout/],
 ];
 
@@ -33,6 +34,8 @@ const RUN_CASES: readonly Case<object>[] = [
   ["requests-reset-timer", CRASH, /a client's request resets the election timer/, /without a timeout|redirects don't/],
   ["vote-request-lacks-log", CRASH, /vote requests understate the candidate's log/],
   ["overwrite-fails", { shared_keys: 2 }, /a put of an existing key/, /while no leader is known|redirects don't/],
+  ["term-stays", CRASH, /keeps its term/, /started no election/],
+  ["previous-term-is-current", { ...CRASH, drops: 0.4 }, /prevLogIndex and prevLogTerm don't describe/],
   ["followers-respond", {}, /A follower applies entries without responding/],
   ["waits-for-heartbeat", {}, /waits for a timer or a heartbeat/],
   ["majority-of-living", THREE_CRASHES, /only a minority has confirmed/],

@@ -1,4 +1,4 @@
-// Mistakes from students' replicas, re-created as edits of examples/replica.
+// Common mistakes, most of them from students' replicas, re-created as edits of examples/replica.
 import type { Edits } from "./virtual-example.ts";
 
 const HANDLE_MESSAGE = "function handleMessage(message: Incoming): void {";
@@ -80,6 +80,19 @@ export const MISTAKES = {
   ],
   /** The winner sends one heartbeat, and no more. */
   "one-heartbeat": [['case "leader":\n      return sendAppends();', 'case "leader": return resetHeartbeatTimer();']],
+  /** A follower that has redirected a request goes on to respond with "fail". */
+  "no-return-after-redirect": [
+    [
+      'send(request.src, { type: "redirect", MID: request.MID });',
+      `send(request.src, { type: "redirect", MID: request.MID }); ${FAIL}`,
+    ],
+  ],
+  /** Only the first election increases the term. */
+  "term-stays": [["voting.currentTerm += 1;", "voting.currentTerm ||= 1;"]],
+  /** The leader sends its current term as prevLogTerm. */
+  "previous-term-is-current": [
+    ["prevLogTerm: termAt(nextIndex - 1),", "prevLogTerm: nextIndex === 1 ? 0 : voting.currentTerm,"],
+  ],
   /** The leader sends new entries only with its next heartbeat. */
   "waits-for-heartbeat": [
     [

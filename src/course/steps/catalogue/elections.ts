@@ -99,7 +99,7 @@ export const reElect: Step = {
     "times out and a new election starts (§5.2).",
   symptoms: ["stuck"],
   advice:
-    "Keep the election timer running on followers and candidates, and choose a new random timeout each time. Clear " +
+    "Keep the election timer running on followers and candidates, and use a new term and a new random timeout each time. Clear " +
     "votedFor whenever the term increases, even on a candidate. Three of five votes are enough, including the " +
     "candidate's own. If voters compare logs, send your real last index and term, and accept an equal log.",
   lesson: "split-vote",

@@ -27,7 +27,8 @@ export const catchUp: Step = {
   symptoms: ["wrong", "stuck", "exited"],
   advice:
     "Send prevLogIndex and prevLogTerm in each AppendEntries request, and check both on the follower. Keep a " +
-    "nextIndex for each follower. After a rejection, decrease nextIndex and resend the entries from there.",
+    "nextIndex for each follower, and a matchIndex that starts at 0. After a rejection, decrease nextIndex and " +
+    "resend the entries from there.",
   lesson: "log-repair",
   *run(cluster) {
     const { followers, key } = yield* startServing(cluster);
@@ -88,7 +89,8 @@ export const longCatchUp: Step = {
     "Limit the number of entries per AppendEntries request: a datagram holds at most 65,507 bytes, and your " +
     "receive buffer must be that large. On macOS, a socket sends at most 9,216 bytes until you raise its send " +
     "buffer (SO_SNDBUF). Include the follower's last index in each rejection. Send the next request as soon as the " +
-    "reply arrives, instead of waiting for the next heartbeat.",
+    "reply arrives, instead of waiting for the next heartbeat. If the follower rejects every request, check that " +
+    "prevLogTerm is the term of the entry at prevLogIndex.",
   stricter: "The grader's runs have about 400 puts at most, and its partitions last a few seconds.",
   *run(cluster) {
     const [lagging] = (yield* startServing(cluster)).followers;

@@ -16,7 +16,7 @@ export const shorterLog: Step = {
   rule: "A voter rejects a candidate whose log is less up-to-date than its own (§5.4.1).",
   symptoms: ["wrong", "exited"],
   advice:
-    "Send lastLogIndex and lastLogTerm in each vote request. If the last terms are equal, reject a candidate whose " +
+    "Send the index and the term of your last entry, lastLogIndex and lastLogTerm, in each vote request. If the last terms are equal, reject a candidate whose " +
     "log is shorter than yours. Still adopt the candidate's higher term, but don't reset your election timer.",
   stricter: "In the test configs, a lagging replica is the first to start an election only by chance.",
   *run(cluster) {

@@ -13,12 +13,12 @@ export interface Mistake {
 
 export const MISTAKES = {
   "vote-without-log-check": {
-    mistake: "voters don't compare the candidate's log with their own",
+    mistake: "voters don't compare the candidate's log with their own, or its vote request overstates that log",
     step: "shorter-log older-log",
     check: "print the last log term and index of both the voter and the candidate at every vote",
     advice:
       "Vote only for a candidate whose last entry has a higher term than yours, or the same term and an index at " +
-      "least as high (§5.4.1).",
+      "least as high. A vote request carries the term of the last entry, not the current term (§5.4.1).",
   },
   "double-vote": {
     mistake: "a replica votes more than once in a term",
@@ -148,6 +148,11 @@ export const MISTAKES = {
     check: "print the type of each message that resets the timer",
     advice: "Reset the election timer only when you hear from the leader, grant a vote or start an election (§5.2).",
   },
+  "term-not-increased": {
+    mistake: "a candidate keeps its term when it starts another election",
+    check: "print the term at each election timeout: it must increase",
+    advice: "Increase the term at the start of every election, so that the voters can vote again (§5.2).",
+  },
   "votes-not-counted": {
     mistake: "the candidate does not recognize the votes, gives up too early, or waits for more than a majority",
     step: "re-elect",
@@ -189,6 +194,11 @@ export const MISTAKES = {
     step: "catch-up",
     check: "print prevLogIndex and the follower's last index whenever it accepts entries",
     advice: "Reject an AppendEntries request unless your log has an entry with prevLogTerm at prevLogIndex (§5.3).",
+  },
+  "wrong-previous-entry": {
+    mistake: "prevLogIndex and prevLogTerm don't describe the leader's entry just before the new ones",
+    check: "print both fields, and the term at that index in both logs, at every rejection",
+    advice: "Send nextIndex - 1 as prevLogIndex, and the term of that entry as prevLogTerm (§5.3).",
   },
   "no-truncation": {
     mistake: "a follower keeps entries that conflict with the leader's",

@@ -159,6 +159,21 @@ function explainLeaderless(recording: Recording, period: Period): RuleFinding {
   const campaigns = campaignsOf(recording).filter(
     (each) => each.term !== undefined && isWithin(period, each) && hasMajority(recording, each.from, each.at),
   );
+  const repeated = repeatedVoteRequest(recording, period);
+  if (repeated !== undefined) {
+    const text = `${repeated.from} still asked for votes${inTerm(repeated)} at ${seconds(repeated.at)}.`;
+    const steps = [{ event: repeated.event, name: "Same term", text, isBroken: true }];
+    const evidence = `${text} No candidate began a new term in the second half of that time.`;
+    return {
+      kind: "term-not-increased",
+      interpretsVotes: true,
+      title,
+      proof,
+      steps,
+      evidence,
+      candidates: ["no-election"],
+    };
+  }
   if (campaigns.length > 1) {
     const finding = failedCampaigns(recording, { campaigns, period }, { title, proof });
     return withMissingRetry(recording, period, finding);
@@ -172,11 +187,22 @@ function explainLeaderless(recording: Recording, period: Period): RuleFinding {
   return { kind: "no-election", title, proof, steps, evidence, candidates: [candidate] };
 }
 
+function secondHalfOf({ from, to }: Period): Period {
+  return { from: (from + to) / 2, to };
+}
+
+/** Returns the last vote request of a period, if all requests in its second half only repeat their senders' terms. */
+function repeatedVoteRequest(recording: Recording, period: Period): RecordedPeerMessage | undefined {
+  const isLate = (one: RecordedPeerMessage) =>
+    one.term !== undefined && isWithin(secondHalfOf(period), one) && hasMajority(recording, one.from, one.at);
+  if (campaignsOf(recording).some(isLate)) return undefined;
+  return recording.peers.findLast((one) => isVoteRequest(one) && isLate(one));
+}
+
 /** Whether clients sent requests to a replica of the majority in the second half of a period. */
-function receivesRequests(recording: Recording, { from, to }: Period): boolean {
-  const secondHalf = { from: (from + to) / 2, to };
+function receivesRequests(recording: Recording, period: Period): boolean {
   return recording.operations.all.some(({ attempts }) =>
-    attempts.some((attempt) => isWithin(secondHalf, attempt) && hasMajority(recording, attempt.to, attempt.at)),
+    attempts.some((one) => isWithin(secondHalfOf(period), one) && hasMajority(recording, one.to, one.at)),
   );
 }
 

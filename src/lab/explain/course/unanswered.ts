@@ -184,7 +184,7 @@ function classifyPutAtLeader(
   if (refuser !== undefined) {
     const words = "went to a leader whose AppendEntries requests were rejected";
     const evidence = `${by}, ${refuser[0]} had rejected ${refuser[1].length} more AppendEntries requests.`;
-    return { kind: "no-backtracking", words, evidence, candidates: ["no-truncation"] };
+    return { kind: "no-backtracking", words, evidence, candidates: ["wrong-previous-entry", "no-truncation"] };
   }
   if (previous !== undefined && behind.length > 0) {
     const evidence = `${by}, the earlier put ${requestLabel(previous)} had not reached ${listText(behind)}, except possibly from a stale leader.`;
