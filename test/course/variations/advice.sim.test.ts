@@ -35,7 +35,12 @@ const RUN_CASES: readonly Case<object>[] = [
   ["vote-request-lacks-log", CRASH, /vote requests understate the candidate's log/],
   ["overwrite-fails", { shared_keys: 2 }, /a put of an existing key/, /while no leader is known|redirects don't/],
   ["term-stays", CRASH, /keeps its term/, /started no election/],
-  ["previous-term-is-current", { ...CRASH, drops: 0.4 }, /prevLogIndex and prevLogTerm don't describe/],
+  // The log must not fit into one append.
+  [
+    "previous-term-is-current",
+    { ...CRASH, requests: 300, max_packets: 20_000 },
+    /prevLogIndex and prevLogTerm don't describe/,
+  ],
   ["followers-respond", {}, /A follower applies entries without responding/],
   ["waits-for-heartbeat", {}, /waits for a timer or a heartbeat/],
   ["majority-of-living", THREE_CRASHES, /only a minority has confirmed/],
