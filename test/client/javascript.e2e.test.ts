@@ -299,6 +299,7 @@ describe("an invalid argument fails with a one-line error and sends nothing", ()
   const mistakes: readonly (readonly [call: () => unknown, message: RegExp])[] = [
     [() => new JsClient(), /^no endpoint is given; for example: new Client/],
     [() => new JsClient({ endpoints: [undefined] }), /endpoints must be "host:port" or a list/],
+    [() => new JsClient({ endpoints: [new URL("http://a:1")] }), /a list of such strings, not a URL/],
     [() => new JsClient({ endpoints, requestTimeoutMs: "5s" }), /a number of milliseconds, not "5s"/],
     [() => new JsClient({ endpoints, credentials: "root:secret" }), /{ user, password }, not a string$/],
     [() => new JsClient({ endpoints, tls: { insecureSkipVerify: "never" } }), /true or false, not "never"/],

@@ -50,8 +50,10 @@ export interface ClientOptions extends Omit<ConnectionOptions, "endpoints"> {
 /** The name of the caller in error messages. */
 const METHOD = "new Client";
 
+const ENDPOINT = rule('"host:port" or a list of such strings', is.text.accepts);
+
 const CLIENT_OPTIONS: OptionRules<ClientOptions> = {
-  endpoints: rule('"host:port" or a list of such strings', (value) => is.text.accepts(value) || Array.isArray(value)),
+  endpoints: is.anything, // each one is checked with ENDPOINT
   tls: rule("an object { ca, cert, key }", (value) => isObject(value) || typeof value === "boolean"),
   credentials: rule("an object { user, password }", isObject),
   dialTimeoutMs: is.milliseconds,
@@ -79,13 +81,11 @@ const TLS_OPTIONS: OptionRules<TlsOptions> = {
 export function connectionOptionsOf(given: ClientOptions | ClientOptions["endpoints"] = []): ConnectionOptions {
   const options: ClientOptions =
     typeof given === "string" || Array.isArray(given) ? { endpoints: given } : (given as ClientOptions);
-  if (Array.isArray(options?.endpoints))
-    for (const one of options.endpoints) checkValue(METHOD, "each endpoint", one, is.text);
   checkOptions<ClientOptions>(METHOD, options, CLIENT_OPTIONS);
   const { endpoints, tls, credentials, dialer, holderName } = options;
-  if (!endpoints?.length) {
+  for (const one of [endpoints ?? []].flat()) checkValue(METHOD, "endpoints", one, ENDPOINT);
+  if (!endpoints?.length)
     throw new EndpointError(`no endpoint is given; for example: ${METHOD}({ endpoints: ["127.0.0.1:2379"] })`);
-  }
   if (credentials) checkOptions(`${METHOD}: credentials`, credentials, { user: is.printable, password: is.printable });
   return {
     endpoints: typeof endpoints === "string" ? endpoints.split(",") : endpoints,
