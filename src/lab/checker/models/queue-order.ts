@@ -134,7 +134,8 @@ class Schedule {
         if (enqueue === undefined) continue;
         const move = this.#move(dequeue, enqueue);
         // No move can be better, so the other values of a long drain need not be examined.
-        if (move.at === this.#dequeueTime && dueAt(dequeue) === deadline && this.#isOpen(move)) return move;
+        const isBest = dueAt(dequeue) === deadline || (!this.#isOrdered && copies.enqueues.length === 1);
+        if (move.at === this.#dequeueTime && isBest && this.#isOpen(move)) return move;
         moves.push(move);
       }
     }
