@@ -18,7 +18,7 @@ export function story(recording: Recording): Story | undefined {
 
 /** Checks the responses in a trace whose producer does not check them itself. */
 export function checkUnjudgedResponses(recording: Recording): ResponseCheck {
-  if (recording.isCourseRun || recording.run?.producer === SIMULATOR) return {};
+  if (recording.isCourseRun || UNCHECKED_PRODUCERS.test(recording.run?.producer ?? "")) return {};
   if (recording.operations.all.length > CHECKED_OPERATIONS_MAX) return { checkLimit: "no verdict" };
   return checkResponses(recording);
 }
@@ -56,8 +56,8 @@ function courseStory(recording: Recording): Story | undefined {
   };
 }
 
-/** This producer checks linearizability itself, and reports violations in the trace. */
-const SIMULATOR = "keelson simulator";
+/** The simulator checks linearizability itself, and a live cluster's trace has no values to check. */
+const UNCHECKED_PRODUCERS = /^keelson(?: simulator$|-member )/;
 
 /** Histories with more operations than this aren't checked: it would take too long. */
 const CHECKED_OPERATIONS_MAX = 5000;
