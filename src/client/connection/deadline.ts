@@ -19,8 +19,7 @@ export interface DefaultTimeout {
 
 /** All times are `performance.now` timestamps. */
 export class Deadline {
-  /** Undefined if the timeout is explicit. */
-  private readonly defaults: DefaultTimeout | undefined;
+  private readonly defaults: DefaultTimeout | undefined; // undefined if the timeout is explicit
   /** The stalls up to now are subtracted from both times, so that later stalls postpone them. */
   private readonly beganMs: number;
   private endMs: number;

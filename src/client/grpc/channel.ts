@@ -58,6 +58,7 @@ export interface LastRequest {
   readonly message: Uint8Array;
 }
 
+const WATCH_MICROTASKS = 32;
 /**
  * How long a completed round trip counts as proof that the connection is alive. This must exceed any round-trip time,
  * or a write on a saturated network would wait forever for a recent proof.
@@ -109,7 +110,7 @@ export class Channel {
     this.#options = options;
     this.#liveness = new Liveness(options, performance.now());
     this.#connection = new ClientConnection({
-      outputReady: () => this.#scheduleWrite(),
+      outputReady: () => void this.#scheduleWrite(),
       ready: () => {
         socket.unref?.(); // an idle client must not keep the process alive
         options.ready();
@@ -118,7 +119,7 @@ export class Channel {
     });
     if (options.isBackground) socket.unref?.();
     socket.on("data", (bytes: Uint8Array) => this.#received(bytes));
-    socket.on("drain", () => this.#scheduleWrite());
+    socket.on("drain", () => void this.#scheduleWrite());
     socket.on("error", (error) => this.#fail(error));
     socket.on("end", () => {
       this.#fail(undefined);
@@ -325,13 +326,14 @@ export class Channel {
   // ---- writing
 
   /**
-   * Schedules a socket write for the end of this event loop iteration. The requests that one batch of responses causes
-   * then arrive together and share a commit, such as one caller's release of a lock and another's place in its queue.
+   * Writes in a microtask, so that requests that are made together share a commit. In `setImmediate`, blocking callbacks
+   * would delay a lease's renewal. A watch event needs a few more microtasks than a response to reach its caller.
    */
-  #scheduleWrite(): void {
+  async #scheduleWrite(): Promise<void> {
     if (this.#isWriteScheduled) return;
     this.#isWriteScheduled = true;
-    setImmediate(() => this.#write());
+    for (let left = this.#streams.size > this.#calls ? WATCH_MICROTASKS : 1; left > 0; left--) await undefined;
+    this.#write();
   }
 
   #write(): void {

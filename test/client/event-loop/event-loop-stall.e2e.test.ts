@@ -52,6 +52,15 @@ test("the client still connects after an event loop stall that exceeds the dial 
   assert.equal((await read).count, 0);
 });
 
+test("a request is sent before a callback that is already queued stalls the event loop", async () => {
+  await using member = await memberInThread();
+  await using client = new Client({ endpoints: [`127.0.0.1:${member.port}`] });
+  await client.get("k");
+  const stalled = nextTurn().then(() => Atomics.wait(member.counts, 1, 0, 5000)); // until the response is sent
+  await client.put("k", "v");
+  assert.notEqual(await stalled, "timed-out");
+});
+
 test("`lost` is aborted immediately after a stall that was longer than the lock's TTL", async () => {
   await using served = await serveMember();
   await using client = new Client({ endpoints: [served.address] });
