@@ -173,8 +173,10 @@ export class VirtualHttp {
   #close(server: net.Server, done: unknown, emitClose: () => void): net.Server | undefined {
     const listener = this.#listeners.get(server);
     if (listener === undefined) return undefined;
-    if (typeof done === "function") server.once("close", done as () => void);
-    if (listener.onDrained !== undefined) return server;
+    const isClosing = listener.onDrained !== undefined;
+    const notRunning = () => Object.assign(new Error("Server is not running."), { code: "ERR_SERVER_NOT_RUNNING" });
+    if (typeof done === "function") server.once("close", () => (isClosing ? done(notRunning()) : done()));
+    if (isClosing) return server;
     this.#hosts.delete(listener.address);
     listener.onDrained = () => {
       if (this.#listeners.get(server) === listener) this.#listeners.delete(server);
