@@ -1,6 +1,7 @@
 // Tests course replicas that restart with and without their persisted state.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { replicaIds } from "../../src/course/protocol.ts";
 import { Cluster } from "./virtual/cluster.ts";
 import { elected, minute } from "./virtual/elected.ts";
 
@@ -111,6 +112,31 @@ test("a replica that first starts after the election can vote for the next leade
   cluster.run(5_000);
   cluster.kill(leader);
   cluster.runUntil(() => cluster.leader() !== "", minute);
+});
+
+test("a follower learns of a late replica even if every append carries entries", () => {
+  const cluster = new Cluster({ size: 3, late: ["0002"] });
+  cluster.run(10_000);
+  const leader = cluster.leader();
+  cluster.start("0002");
+  for (let at = 0; at < 200; at++) {
+    cluster.put(leader, { key: `K${at}`, value: "1" });
+    cluster.run(10);
+  }
+  cluster.kill(leader);
+  cluster.runUntil(() => cluster.leader() !== "");
+});
+
+test("the largest put fits into a datagram in the largest cluster", () => {
+  const cluster = new Cluster({ size: 21, late: replicaIds(21) });
+  cluster.now = 1e9; // start times have as many digits as on a real machine
+  for (const id of cluster.ids) cluster.start(id);
+  cluster.runUntil(() => cluster.leader() !== "");
+  cluster.run(1_000);
+  const leader = cluster.leader();
+  const put = { type: "put", MID: "M", key: "K", value: "x".repeat(64_980) };
+  cluster.receive(leader, { src: "0025", dst: leader, leader, ...put });
+  cluster.runUntil(() => cluster.answersTo("M").includes("ok"));
 });
 
 test("a replica that restarts before it has saved anything still counts towards the quorum", () => {

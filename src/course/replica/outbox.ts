@@ -1,5 +1,5 @@
 // Builds every datagram that a replica sends, and keeps it until main.ts writes it to the socket.
-import type { Message, RaftNode } from "../../raft/index.ts";
+import type { Entry, Message, RaftNode } from "../../raft/index.ts";
 import { type AnswerDatagram, BROADCAST, type CourseAddress, NO_LEADER, type RequestDatagram } from "../protocol.ts";
 import type { Answers } from "./answers.ts";
 import { encodePeerMessage, type Outgoing } from "./peer-messages.ts";
@@ -68,9 +68,8 @@ export class Outbox {
   #sendPeer(to: CourseAddress, raft: Message | undefined, now: number): void {
     const answered = { term: this.#node.term, ...this.#answers.answered };
     const { startTimes } = this.#peers;
-    // The largest entry leaves no room in a datagram for the start times of the others.
-    const hasEntries = raft?.type === "AppendEntries" && raft.entries.length > 0;
-    const started = hasEntries ? { [this.#id]: startTimes[this.#id] ?? 0 } : { ...startTimes };
+    const isFull = raft?.type === "AppendEntries" && raft.entries.some(fillsDatagram);
+    const started = isFull ? { [this.#id]: startTimes[this.#id] ?? 0 } : { ...startTimes };
     const message = { from: this.#id, answered, clock: now, started, raft };
     this.#datagrams.push(encodePeerMessage(message, { to, leader: this.#leader }));
   }
@@ -78,4 +77,9 @@ export class Outbox {
   get #leader(): CourseAddress {
     return this.#node.leader ?? NO_LEADER;
   }
+}
+
+/** Whether an entry may leave no room in its datagram for the start times of the other replicas. */
+function fillsDatagram(entry: Entry): boolean {
+  return entry.type === "command" && entry.command.length > 60_000;
 }
