@@ -72,9 +72,10 @@ test("merging a single unsharded report returns its runs unchanged", () => {
   assert.equal(REPORT_FORMATS.junit(merged([jsonReportOf(single)])), REPORT_FORMATS.junit(single));
 });
 
-test("shards merge only if the files that both recorded are equal", () => {
-  const first = reportOf({ files: { "raft.py": "1111", "state.txt": "2222" } });
-  assert.equal(merged([first, reportOf({ index: 2, files: { "raft.py": "1111" } })]).length, 4);
+test("shards merge only if the source files that both recorded are equal, whatever each machine has built", () => {
+  const built = (digest: string) => ({ "kv.jar": digest, "build/Makefile": digest });
+  const first = reportOf({ files: { "raft.py": "1111", "generated.py": "2222", ...built("4444") } });
+  assert.equal(merged([first, reportOf({ index: 2, files: { "raft.py": "1111", ...built("5555") } })]).length, 4);
   const changed = reportOf({ index: 2, files: { "raft.py": "3333" } });
   assert.throws(() => merged([first, changed]), /1\.json and 2\.json tested different versions of raft\.py/);
 });

@@ -19,7 +19,7 @@ import {
   type Shard,
   shardRange,
 } from "../../lab/shards/index.ts";
-import type { FileDigests, ProjectFiles } from "../runner/processes/project-files.ts";
+import { type FileDigests, type ProjectFiles, SOURCE_NAME } from "../runner/processes/project-files.ts";
 import type { ReportedRun } from "../runner/result/result.ts";
 import { JSON_FORMAT, type JsonReport, jsonReportOf } from "./json.ts";
 import { JSON_FIELDS } from "./json-schema.ts";
@@ -143,11 +143,12 @@ export function mergeRuns(parts: readonly ReportFile<ShardReport>[]): readonly R
   return shards.toSorted((one, other) => one.shard.index - other.shard.index).flatMap(({ results }) => results);
 }
 
-/** Compares only the files that two shards have in common, because each omits those that changed during its runs. */
+/** Compares only the source files that two shards have in common, because each machine may build its own files. */
 function requireSameFiles(shards: readonly { readonly file: string; readonly shard: CourseShard }[]): void {
   const seen = new Map<string, { readonly file: string; readonly digest: string }>();
   for (const { file, shard } of shards) {
     for (const [name, digest] of Object.entries(shard.files ?? {})) {
+      if (!SOURCE_NAME.test(name)) continue;
       const first = seen.getOrInsert(name, { file, digest });
       if (first.digest !== digest)
         throw mergeError(`${first.file} and ${file} tested different versions of ${printable(name)}`);

@@ -26,18 +26,19 @@ function write(files: Files): void {
 /** Returns the file that prevents resuming after one run, and changes before, during and after that run. */
 function changedFile(
   { before = {}, during = {}, after = {} }: Partial<Record<"before" | "during" | "after", Files>>,
-  command = "./3700kvstore",
+  { command = "./3700kvstore", filesMax = 100 } = {},
 ) {
+  const open = () => new ProjectFiles({ command, outDirectory: "runs", filesMax });
   const directory = path.join(temporaryDirectory(), "student");
   mkdirSync(directory);
   process.chdir(directory);
   write({ ...PROJECT, ...before });
-  const first = new ProjectFiles({ command, outDirectory: "runs" });
+  const first = open();
   write(during);
   first.runEnded();
   write(after);
-  const second = new ProjectFiles({ command, outDirectory: "runs" });
-  return second.resume(first.digests) ?? new ProjectFiles({ command, outDirectory: "runs" }).resume(second.digests);
+  const second = open();
+  return second.resume(first.digests) ?? open().resume(second.digests);
 }
 
 test("a changed, deleted or added source file is a change to the replica, and so is a changed data file", () => {
@@ -57,7 +58,7 @@ test("an edit of a source file during a run is a change to the replica", () => {
 test("the files next to a program in another directory belong to the replica", () => {
   const before = { "../other/kv.py": "import raft", "../other/raft.py": "code" };
   assert.equal(
-    changedFile({ before, after: { "../other/raft.py": "edit" } }, "python3 ../other/kv.py"),
+    changedFile({ before, after: { "../other/raft.py": "edit" } }, { command: "python3 ../other/kv.py" }),
     "../other/raft.py",
   );
 });
@@ -73,4 +74,13 @@ test("reports, logs and rewritten files with the same content are not changes to
   const before = { ...Object.fromEntries(reports), "grading.log": "1", "captured.txt": "" };
   const after = Object.fromEntries(Object.keys(before).map((name) => [name, "later"]));
   assert.equal(changedFile({ before, after: { ...after, ...PROJECT } }), undefined);
+});
+
+test("a project with too many files resumes although other files move its sources across the limit", () => {
+  const options = { filesMax: Object.keys(PROJECT).length };
+  const before = { "lib/z.py": "code" };
+  assert.equal(changedFile({ before, during: { "dump.txt": "new" } }, options), undefined);
+  const crowded = { ...before, "dump.txt": "" };
+  assert.equal(changedFile({ before: crowded, after: { "dump.txt": undefined } }, options), undefined);
+  assert.equal(changedFile({ before, after: { "dump.txt": "new", "lib/raft.py": "edit" } }, options), "lib/raft.py");
 });

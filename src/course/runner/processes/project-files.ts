@@ -18,8 +18,9 @@ const FILE_BYTES_MAX = 16 * 1024 * 1024;
 /** Hidden files, dependencies, build caches, logs, and reports that are being written. */
 const IGNORED_NAME =
   /^(?:\..*|node_modules|venv|target|__pycache__|nohup\.out|output\.txt|.*\.(?:log|part|jsonl\.gz))$/;
-const SOURCE_NAME =
-  /(?:^|\/)Makefile$|\.(?:py|[cm]?[jt]s|go|rs|java|kt|scala|c|cc|cpp|h|hpp|cs|rb|exs?|erl|hs|ml|rkt|lua|pl|sh)$/;
+/** A Makefile in a subdirectory is often generated, as by CMake. */
+export const SOURCE_NAME =
+  /^Makefile$|\.(?:py|[cm]?[jt]s|go|rs|java|kt|scala|c|cc|cpp|h|hpp|cs|rb|exs?|erl|hs|ml|rkt|lua|pl|sh)$/;
 /** The beginning of a report or trace in any of Keelson's formats. */
 const REPORT_HEAD = /"format": ?"keelson-|"stdout_visibility":|<testsuites /;
 const REPORT_HEAD_BYTES = 1024;
@@ -30,11 +31,14 @@ export class ProjectFiles {
   isIncomplete = false;
   readonly #roots: readonly string[];
   readonly #outDirectory: string;
+  readonly #filesMax: number;
   /** The size and modification time of each file when it was last listed. */
   #stamps: ReadonlyMap<string, string>;
   readonly #digests = new Map<string, string>();
 
-  constructor({ command, outDirectory }: { readonly command: string; readonly outDirectory: string }) {
+  constructor(options: { readonly command: string; readonly outDirectory: string; readonly filesMax?: number }) {
+    const { command, outDirectory, filesMax = PROJECT_FILES_MAX } = options;
+    this.#filesMax = filesMax;
     const programDirectories = (process.env["PATH"] ?? "").split(path.delimiter);
     const named = filesOfReplica(command).map((file) => path.dirname(path.resolve(file)));
     this.#roots = [process.cwd(), ...named.filter((directory) => !programDirectories.includes(directory))];
@@ -53,8 +57,10 @@ export class ProjectFiles {
    */
   resume(earlier: FileDigests): string | undefined {
     const recorded = new Map(Object.entries(earlier));
-    const files = [...recorded.keys(), ...this.#digests.keys().filter((file) => SOURCE_NAME.test(file))];
-    const changed = files.find((file) => recorded.get(file) !== this.#digests.get(file));
+    // Any new or deleted file moves the limit, so an incomplete listing proves neither a deletion nor an addition.
+    for (const file of recorded.keys()) if (!this.#stamps.has(file)) this.#add(file);
+    const sources = this.isIncomplete ? [] : this.#digests.keys().filter((file) => SOURCE_NAME.test(file));
+    const changed = [...recorded.keys(), ...sources].find((file) => recorded.get(file) !== this.#digests.get(file));
     for (const file of this.#digests.keys()) if (!recorded.has(file)) this.#digests.delete(file);
     return changed;
   }
@@ -92,7 +98,7 @@ export class ProjectFiles {
         if (entry.isDirectory() && file !== this.#outDirectory && !isRunDirectory(file)) directories.add(file);
         const stats = unlessUnreadable(() => statSync(file));
         if (stats?.isFile() !== true) continue;
-        this.isIncomplete = stamps.size === PROJECT_FILES_MAX;
+        this.isIncomplete = stamps.size === this.#filesMax;
         if (this.isIncomplete) return stamps;
         stamps.set(path.relative(".", file), `${stats.size}/${stats.mtimeMs}`);
       }
