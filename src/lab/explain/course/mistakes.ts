@@ -18,7 +18,7 @@ export const MISTAKES = {
     check: "print the last log term and index of both the voter and the candidate at every vote",
     advice:
       "Vote only for a candidate whose last entry has a higher term than yours, or the same term and an index at " +
-      "least as high. A vote request carries the term of the last entry, not the current term (§5.4.1).",
+      "least as high. A candidate's lastLogTerm is the term of its last entry, not its current term (§5.4.1).",
   },
   "double-vote": {
     mistake: "a replica votes more than once in a term",
