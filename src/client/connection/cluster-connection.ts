@@ -44,7 +44,7 @@ import { PickFirst } from "./pick-first.ts";
 import { isRelease, ReleaseOrder } from "./release-order.ts";
 import { openStream, type Request, sendWithRetries } from "./request.ts";
 import { headersOf } from "./request-headers.ts";
-import { type Credentials, LOGIN_TIMEOUT, SignIn, type Token } from "./sign-in.ts";
+import { LOGIN_TIMEOUT, SignIn, type Token } from "./sign-in.ts";
 import { type CallTrace, traced } from "./tracing.ts";
 import { UnsentWrites } from "./unsent-writes.ts";
 
@@ -53,6 +53,8 @@ export type RequestOptions = CallOptions &
     /** Only serves to identify the call in errors. */
     readonly key?: Uint8Array | undefined;
   };
+
+type Login = NonNullable<ConnectionOptions["credentials"]>;
 
 /** `ClusterConnection.duplex` and `ClusterConnection.answers` describe these options. */
 interface StreamOptions extends Omit<CallOptions, "kind"> {
@@ -422,7 +424,7 @@ export class ClusterConnection extends Connection {
     });
   }
 
-  async #authenticate({ user: name, password }: Credentials, { isBackground }: Background): Promise<string> {
+  async #authenticate({ user: name, password }: Login, { isBackground }: Background): Promise<string> {
     const { authenticate } = Auth.method;
     const message = toBinary(authenticate.input, create(authenticate.input, { name, password }));
     const request = this.#requestOf(pathOf(authenticate), message, { kind: "read", isBackground });

@@ -3,7 +3,12 @@ import { checkOptions, checkValue, is, isObject, type OptionRules, rule } from "
 import { EndpointError } from "../endpoint.ts";
 import type { TlsOptions } from "../tls/tls-options.ts";
 import type { Dialer } from "./network.ts";
-import type { Credentials } from "./sign-in.ts";
+
+/** The name and password of a user, as created with `keelson user` or `client.auth.addUser`. */
+export interface Credentials {
+  readonly user: string;
+  readonly password: string;
+}
 
 export interface ConnectionOptions {
   /**

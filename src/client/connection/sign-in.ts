@@ -12,12 +12,6 @@ import { UnsentError } from "./call-limiter.ts";
 import type { Deadline } from "./deadline.ts";
 import { QUEUE_TIMEOUT } from "./request.ts";
 
-/** The name and password of a user, as created with `keelson user` or `client.auth.addUser`. */
-export interface Credentials {
-  readonly user: string;
-  readonly password: string;
-}
-
 /** The result of one Authenticate call. It resolves with the token, or with undefined if authentication is disabled. */
 export type Token = Promise<string | undefined>;
 
