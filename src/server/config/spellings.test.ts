@@ -192,7 +192,7 @@ test("an unknown setting is rejected with a spelling suggestion", () => {
     /no setting "cert-fiel" in peer-transport-security; did you mean cert-file\?$/,
   );
   for (const key of ["constructor", "__proto__"]) assertRefused(() => loadFile(`${key}: a`), /there is no setting/);
-  assert.match(loadConfig([], { ETCD_DATADIR: "d" }).warnings.join(), /did you mean ETCD_DATA_DIR\?$/);
+  assertRefused(() => loadConfig([], { ETCD_DATADIR: "d" }), /did you mean ETCD_DATA_DIR\?$/);
 });
 
 test("a stray command-line argument is rejected with advice", () => {
