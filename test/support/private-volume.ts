@@ -84,7 +84,10 @@ export class PrivateVolume implements AsyncDisposable {
       fallocate -l $(stat -c %s device/image) device/image
       fstrim volume
       mount -o remount,size=$(du -k device/image | cut -f1)k device`);
-    return { [Symbol.dispose]: () => this.#run("mount -o remount,size=50% device") };
+    // Linux reports a write error that nobody has seen to the next sync, even in another process. Collect those errors,
+    // so that they do not outlast the failure.
+    const collectErrors = "find volume -type f -exec sync {} + 2>/dev/null || true";
+    return { [Symbol.dispose]: () => this.#run(`${collectErrors}\nmount -o remount,size=50% device`) };
   }
 
   [Symbol.asyncDispose](): Promise<void> {
