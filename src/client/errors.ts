@@ -69,6 +69,10 @@ export function closedError(ended: AbortSignal): RpcError {
   return new RpcError("cancelled", ended.reason instanceof RpcError ? ended.reason.message : "the client is closed");
 }
 
+export function abortedError({ reason }: AbortSignal, message = "the call was aborted by its signal"): RpcError {
+  return Object.assign(new RpcError("cancelled", message), { cause: reason });
+}
+
 /** Returns the properties with which another error keeps the cause of `error`, if that has one. */
 export function causeOf({ cause }: Error): ErrorOptions {
   return cause === undefined ? {} : { cause };

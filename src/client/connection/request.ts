@@ -16,6 +16,7 @@ import { onAbort } from "../abort.ts";
 import { environment } from "../environment.ts";
 import { errorNameOf, etcdTextOf } from "../error-names.ts";
 import {
+  abortedError,
   causeOf,
   closedError,
   IndeterminateError,
@@ -307,8 +308,7 @@ function throwIfCancelled(request: Request, indeterminate: IndeterminateError | 
 /** Returns the error for a call whose client is closed or whose signal is aborted, and otherwise undefined. */
 export function cancellation({ closed, signal }: Pick<Request, "closed" | "signal">): RpcError | undefined {
   if (closed.aborted) return closedError(closed);
-  if (!signal?.aborted) return undefined;
-  return Object.assign(new RpcError("cancelled", "the call was aborted by its signal"), { cause: signal.reason });
+  return signal?.aborted ? abortedError(signal) : undefined;
 }
 
 /** Sleeps for the backoff after `tries` failed attempts. A cancellation or the deadline ends the sleep early. */

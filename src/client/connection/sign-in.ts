@@ -34,8 +34,7 @@ export class SignIn {
   #token: Token | undefined;
   /** The latest Token that resolved with undefined because authentication was disabled. */
   #absentToken: Token | undefined;
-  /** The latest Token that has resolved. */
-  #receivedToken: Token | undefined;
+  #receivedToken: Token | undefined; // the latest one that has resolved
   #lastMetadata: Metadata;
 
   constructor(authenticate: () => Promise<string>) {

@@ -7,8 +7,8 @@
 // back a counter's increments after repeated conflicts (db/member/increment-holds.ts). A long pause would miss that
 // opportunity, so a call that has read a counter makes one quick retry before each long pause.
 import { addToCounter } from "../../base/index.ts";
-import { RpcError } from "../../protocol/etcd/index.ts";
 import { warnOnce } from "../arguments.ts";
+import { abortedError } from "../errors.ts";
 import type { KeyValue } from "../kv/key-value.ts";
 import { performance } from "../real-time.ts";
 import { within } from "../within.ts";
@@ -67,8 +67,7 @@ export class ConflictBackoff {
     else this.#exponent++;
     const timeMs = nowMs + Math.random() * limitMs;
     await within(undefined, { timeMs, signals: [signal, this.#client.connection.ended] });
-    if (signal?.aborted === true)
-      throw new RpcError("cancelled", "the call was aborted while retrying after a write conflict");
+    if (signal?.aborted) throw abortedError(signal, "the call was aborted while retrying after a write conflict");
     this.#attemptBeganMs = performance.now();
   }
 

@@ -91,3 +91,17 @@ testOnStage("calls that share a failed connection attempt each have their caller
   const errors = await Promise.all([1, 2, 3].map(() => handleRequest().catch((error) => error)));
   for (const { stack } of errors) assert.match(stack, /handleRequest/);
 });
+
+testOnStage("an abort during a callback or after a conflict is the error's cause too", async (stage) => {
+  const { client } = stage.program();
+  const expected = { code: "cancelled", cause: "shutdown" };
+  const duringChange = new AbortController();
+  const hang = () => new Promise<undefined>(() => duringChange.abort("shutdown"));
+  await assert.rejects(client.update("k", hang, duringChange), expected);
+
+  const program = stage.program();
+  const afterConflict = new AbortController();
+  program.afterNext("Txn", () => afterConflict.abort("shutdown"));
+  const conflict = () => stage.other.put("k", "other").then(() => "own");
+  await assert.rejects(program.client.update("k", conflict, afterConflict), expected);
+});
