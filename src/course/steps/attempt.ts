@@ -26,6 +26,8 @@ export interface Attempt {
   readonly observed?: string;
   /** With the outcome "exited": the last lines that the replica wrote to stderr, if it wrote any. */
   readonly stderr?: readonly string[];
+  /** The first exception that a replica printed, as a sentence. */
+  readonly exception?: string | undefined;
   /** With the outcome "protocol": the runner rejected a message before the step could use it. */
   readonly hasInvalidMessage?: boolean;
   /** What the trace proves about a failure, beyond what was observed. */

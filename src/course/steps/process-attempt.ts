@@ -1,7 +1,7 @@
 // One attempt at a step on real processes.
 import { writeFileSync } from "node:fs";
 import path from "node:path";
-import { Exceptions, seconds } from "../../lab/explain/index.ts";
+import { Exceptions } from "../../lab/explain/index.ts";
 import type { TraceEvent, VerdictEvent } from "../../lab/trace/index.ts";
 import { ProcessHost } from "../runner/processes/process-host.ts";
 import type { ReplicaCommand } from "../runner/processes/replica-command.ts";
@@ -55,11 +55,11 @@ export async function attemptOnProcesses(step: Step, options: AttemptOptions): P
   const { replicas, clients } = protocol;
   const durationMs = await host.run({ ...runEventOf(config, { seed, producer, replay }), replicas, clients });
   await host.stop();
-  const attempt = await runCooperatively(host.world.review(trace, () => host.now()));
+  const exception = exceptions.describeFirst(durationMs);
+  const attempt = await runCooperatively(host.world.review(trace, () => host.now(), exception));
   host.close(verdictEventOf(step, attempt, { at: host.now(), endedAt: durationMs }));
   const notes = [...attempt.notes, ...hostNotes(host.world, attempt)];
-  const exception = firstException(exceptions, durationMs);
-  const recorded = { ...rewordAttempt({ ...attempt, notes }, protocol), exception, directory, durationMs };
+  const recorded = { ...rewordAttempt({ ...attempt, notes }, protocol), directory, durationMs };
   wrapDirectoryErrors(() => writeFileSync(path.join(directory, RESULT_FILE), `${JSON.stringify(recorded, null, 2)}\n`));
   return recorded;
 }
@@ -85,15 +85,6 @@ function verdictEventOf(
   if (outcome === "not-staged") return undefined;
   const failed = outcome === "passed" ? [] : [{ name, detail: summary }];
   return { type: "verdict", ...times, passed: outcome === "passed", failed };
-}
-
-/**
- * Describes the attempt's first exception. An exception in a thread may not crash the replica, so it is easy to miss.
- */
-function firstException({ first }: Exceptions, endedAt: number): string | undefined {
-  if (first === undefined || first.at > endedAt) return undefined;
-  const location = first.place === undefined ? "" : ` (${first.place})`;
-  return `At ${seconds(first.at)}, ${first.replica} printed an exception: ${first.text}${location}`;
 }
 
 /**

@@ -6,8 +6,6 @@ import type { StepVerdict } from "./step-verdict.ts";
 
 /** An attempt on real processes. */
 export interface RecordedAttempt extends Attempt {
-  /** The first exception that a replica printed, as a sentence. */
-  readonly exception: string | undefined;
   /** The directory of the attempt's logs and trace. */
   readonly directory: string;
   readonly durationMs: number;

@@ -153,8 +153,8 @@ export class StepWorld<Packet> implements HostedWorld<Packet> {
   /**
    * Reviews the finished attempt against its trace, and returns the result. Findings are traced at the time `now()`.
    */
-  *review(trace: readonly TraceEvent[], now: () => number): Steps<Attempt> {
-    const unreviewed = this.attempt();
+  *review(trace: readonly TraceEvent[], now: () => number, exception?: string): Steps<Attempt> {
+    const unreviewed = { ...this.attempt(), ...(exception !== undefined && { exception }) };
     const attempt = yield* reviewAttempt(this.#step, unreviewed, trace);
     const { proof, otherAdvice } = attempt;
     const at = now();

@@ -47,9 +47,11 @@ export function hasSymptom({ symptoms }: Pick<Step, "symptoms">, { outcome, proo
   return symptoms.includes(outcome) || (mayHaveBeenStuck && symptoms.includes("stuck"));
 }
 
-/** Returns the step's advice, with a caveat if the failure is not typical of the step's rule. */
+/** Returns the step's advice, with a caveat if a replica threw, or the failure is not typical of the step's rule. */
 export function adviceForAttempt(step: Pick<Step, "symptoms" | "advice">, attempt: Attempt): string {
   const { advice } = step;
+  if (attempt.exception !== undefined)
+    return `First fix the exception that was printed. For the rule itself: ${advice}`;
   if (hasSymptom(step, attempt)) return advice;
   return `Breaking this rule usually has a different symptom, so first look for another cause in the logs. For the rule itself: ${advice}`;
 }

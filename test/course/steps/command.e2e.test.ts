@@ -88,6 +88,22 @@ describe("keelson course steps", { concurrency: 2, timeout: 1_200_000 }, () => {
     assert.equal(status, 1);
   });
 
+  for (const [name, code, exception] of [
+    ["a syntax error", "\nconst = ;", /SyntaxError.*main\.mjs, line 2/],
+    ["a mistyped import", 'import "./stat.mjs";', /ERR_MODULE_NOT_FOUND.*stat\.mjs/],
+    ["a printed exception", "try { null.x; } catch (error) { console.error(error); }", /TypeError.*main\.mjs, line 1/],
+  ] as const) {
+    test(`the diagnosis of a failed step names ${name}, and shows none of Node's own frames`, async () => {
+      const cwd = temporaryDirectory();
+      writeFileSync(path.join(cwd, "main.mjs"), code);
+      const { results } = await steps(["hello", "--replica", "node main.mjs"], cwd);
+      const { stdout } = await runKeelson(["trace", "why", results[0]?.attempt.directory ?? ""], { cwd });
+      assert.match(stdout.match(/printed an exception: .*/)?.[0] ?? stdout, exception);
+      assert.match(stdout, /First fix the exception/);
+      assert.doesNotMatch(stdout, /^ +at .*node:internal/m);
+    });
+  }
+
   test("an unknown step name prints a one-line suggestion and exits with status 2", async () => {
     const { status, stderr } = await runKeelson(["course", "steps", "reelect"], { cwd: temporaryDirectory() });
     assert.deepEqual([status, stderr], [2, 'keelson: there is no step "reelect"; did you mean re-elect?\n']);

@@ -23,7 +23,7 @@ function failure(step: Step, replicas: Replicas) {
     observe: (e) => recording.add(e),
   });
   assert.equal(verdict, "failed", report);
-  const attempt = { ...decidingAttempt, directory: "runs/x", durationMs: 1, exception: undefined };
+  const attempt = { ...decidingAttempt, directory: "runs/x", durationMs: 1 };
   const lines = explanationLines({ ...step, verdict, attempt, otherAttempts: [], replay: "" }, []);
   return { text: lines.join(" ").replace(/\s+/g, " ").trim(), attempts, recording };
 }

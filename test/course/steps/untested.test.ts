@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { untestedLines } from "../../../src/course/report/index.ts";
 import { type CompletedStep, stepsFor } from "../../../src/course/steps/index.ts";
 
-const files = { directory: "runs/x", durationMs: 1, exception: undefined };
+const files = { directory: "runs/x", durationMs: 1 };
 const attempt = { outcome: "passed", reachedTest: true, staged: [], notes: [], ...files } as const;
 
 function resultsOf(verdicts: Record<string, CompletedStep["verdict"]> = {}, options = {}): CompletedStep[] {

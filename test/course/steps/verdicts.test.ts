@@ -19,7 +19,7 @@ const scripted = (run: Step["run"]): Step => ({ ...stepNamed("store"), run });
 
 function resultOf(step: Step, replicas: Replicas): CompletedStep {
   const { verdict, decidingAttempt, attempts } = runStep(step, replicas, { seed: 1 });
-  const files = { directory: "runs/x", durationMs: 1000, exception: undefined };
+  const files = { directory: "runs/x", durationMs: 1000 };
   const otherAttempts = attempts.filter((one) => one !== decidingAttempt).map((one) => ({ ...one, ...files }));
   return { ...step, verdict, attempt: { ...decidingAttempt, ...files }, otherAttempts, replay: "keelson course steps" };
 }

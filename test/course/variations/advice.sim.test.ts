@@ -50,7 +50,7 @@ for (const [mistake, name, says, omits] of STEP_CASES) {
   test(`${mistake}: the step ${name} names the fix`, () => {
     const step = stepNamed(name);
     const { verdict, decidingAttempt } = runStep(step, () => variationOf(MISTAKES[mistake]), { seed: 1 });
-    const attempt = { ...decidingAttempt, directory: "runs", exception: undefined, durationMs: 0 };
+    const attempt = { ...decidingAttempt, directory: "runs", durationMs: 0 };
     const lines = explanationLines({ ...step, verdict, attempt, otherAttempts: [], replay: "again" }, []);
     assertAdvice(lines.join(" "), says, omits);
   });

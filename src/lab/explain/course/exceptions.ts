@@ -1,5 +1,6 @@
 // Parses Python, Node, Java, Go and Rust exceptions from the replicas' stderr.
 import type { ReplicaOutputEvent } from "../../trace/index.ts";
+import { seconds } from "../text/words.ts";
 
 /** An exception, with the source location from its stack trace. */
 export interface PrintedException {
@@ -80,6 +81,16 @@ export class Exceptions {
     return this.#exceptions[0];
   }
 
+  /**
+   * Describes the first exception, unless it came after the end of the run. An exception that is caught, or thrown in a
+   * thread, does not stop the replica, so it is easy to miss.
+   */
+  describeFirst(endedAt: number): string | undefined {
+    const { first } = this;
+    if (first === undefined || first.at > endedAt) return undefined;
+    return `At ${seconds(first.at)}, ${first.replica} printed an exception: ${exceptionText(first)}`;
+  }
+
   /** The last exception that the replica printed within a second of a time. */
   near({ replica, at }: { readonly replica: string; readonly at: number }): PrintedException | undefined {
     return this.#exceptions.findLast((one) => one.replica === replica && Math.abs(one.at - at) < 1000);
@@ -89,6 +100,10 @@ export class Exceptions {
     this.#open.delete(replica);
     if (this.#exceptions.length < EXCEPTIONS_MAX) this.#exceptions.push({ replica, at, text, place });
   }
+}
+
+export function exceptionText({ text, place }: PrintedException): string {
+  return place === undefined ? text : `${text} (${place})`;
 }
 
 function parseLocation(pattern: RegExp, text: string): string | undefined {

@@ -3,7 +3,7 @@ import { STEP_TOPICS } from "../../trace/index.ts";
 import type { Recording } from "../recording/recording.ts";
 import type { Cause } from "./diagnosis.ts";
 import { causeOf, type Moment, STEPS_MAX } from "./finding.ts";
-import { crashes } from "./processes.ts";
+import { crashes, exceptionsOf } from "./processes.ts";
 import { putMoment } from "./replication.ts";
 import { failingGetOf, findingOfProof } from "./step-evidence.ts";
 import type { WrongGet } from "./wrong-gets.ts";
@@ -26,10 +26,11 @@ export function causesOfStep(recording: Recording): readonly Cause[] {
     ...setupMoments.toReversed(),
     ...(wrongGet === undefined ? [] : missedPutMoments(recording, wrongGet)),
   ];
+  const exception = exceptionsOf(recording).describeFirst(recording.endedAt);
   const cause = causeOf(recording, {
     kind: "failed-step",
     title: `The step ${rule} failed`,
-    proof: proof ?? detail,
+    proof: exception === undefined ? (proof ?? detail) : `${(proof ?? detail).replace(/\.?$/, ".")} ${exception}`,
     steps: moments.filter((moment) => moment !== undefined).slice(0, STEPS_MAX),
     stderr: crashes(recording)[0]?.stderr,
   });

@@ -3,7 +3,7 @@ import { ATTEMPTS_MAX } from "../recording/operations.ts";
 import type { Recording } from "../recording/recording.ts";
 import { listText, seconds } from "../text/words.ts";
 import { canLoadExplain } from "./busy-machine.ts";
-import { Exceptions, type PrintedException } from "./exceptions.ts";
+import { Exceptions, exceptionText } from "./exceptions.ts";
 import { mostCommon, type RuleFinding, type StallFinding } from "./finding.ts";
 import { isRunning } from "./leadership.ts";
 import { stderrTail } from "./stderr-tail.ts";
@@ -30,7 +30,7 @@ export function crashes(recording: Recording): readonly RuleFinding[] {
     const crash = recording.event(change.event);
     const exception = exceptions.near(change);
     return crash.type === "crash"
-      ? [{ ...change, why: exception ? describe(exception) : crash.detail, place: exception?.place }]
+      ? [{ ...change, why: exception ? exceptionText(exception) : crash.detail, place: exception?.place }]
       : [];
   });
   return [...Map.groupBy(all, ({ place, why }) => place ?? why).values()].flatMap(([first, ...others]) => {
@@ -93,7 +93,7 @@ export function silentReplica(recording: Recording): StallFinding | undefined {
     return {
       kind: "silent-replica",
       title: `${replica} kept running, but stopped sending messages`,
-      proof: exception ? `${text} It had printed ${describe(exception)}.` : text,
+      proof: exception ? `${text} It had printed ${exceptionText(exception)}.` : text,
       steps: [{ event: Math.max(last, 1), name: "Last message", text, isBroken: true }],
       explains: ({ last: attempt }) => attempt.to === replica && attempt.at >= at,
       replicas: [replica],
@@ -172,12 +172,8 @@ export function messageCount(recording: Recording): RuleFinding | undefined {
   };
 }
 
-function exceptionsOf(recording: Recording): Exceptions {
+export function exceptionsOf(recording: Recording): Exceptions {
   const exceptions = new Exceptions();
   for (const event of recording.events) if (event.type === "replica-output") exceptions.observe(event);
   return exceptions;
-}
-
-function describe({ text, place }: PrintedException): string {
-  return place === undefined ? text : `${text} (${place})`;
 }

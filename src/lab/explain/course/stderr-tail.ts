@@ -7,6 +7,9 @@ const LINES_MAX = 10;
 /** Longer lines are shortened in the middle. */
 const LINE_CHARACTERS_MAX = 500;
 
+/** A stack frame inside Node.js. Ten of them would displace the error message. */
+const NODE_FRAME = /^\s+at (?:.* \()?node:/;
+
 /** Returns the last non-blank lines that the crashed process wrote to stderr, oldest first. */
 export function stderrTail(
   recording: Recording,
@@ -18,7 +21,8 @@ export function stderrTail(
     if (!("replica" in event) || event.replica !== crash.replica) continue;
     if (event.type === "restart") break;
     if (event.type !== "replica-output" || event.stream !== "stderr") continue;
-    if (event.text.trim() !== "") lines.unshift(shortened(event.text.replaceAll("\t", "    ")));
+    if (event.text.trim() !== "" && !NODE_FRAME.test(event.text))
+      lines.unshift(shortened(event.text.replaceAll("\t", "    ")));
   }
   return lines;
 }
