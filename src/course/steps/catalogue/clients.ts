@@ -51,7 +51,7 @@ export const noLeader: Step = {
     const redirected = requests.filter(({ answer }) => answer?.type === "redirect");
     cluster.heal();
     yield* put(cluster);
-    cluster.describe("The network was healed. A leader was elected, and clients kept sending puts.");
+    cluster.describe("The network was healed. A leader was elected, and acknowledged a put.");
     cluster.beginTest();
     yield* requireAnswers(cluster, requests);
     const failed = requests.filter(({ answer }) => answer?.type === "fail");
@@ -90,7 +90,7 @@ export const heldRequests: Step = {
     );
     yield* put(cluster, { among: followers });
     cluster.heal();
-    cluster.describe("The other replicas elected a leader. The network was healed, and clients kept sending puts.");
+    cluster.describe("The other replicas elected a leader. The network was healed.");
     cluster.beginTest();
     yield* requireAnswers(cluster, held);
     // Detects an "ok" for a put whose entry was overwritten.

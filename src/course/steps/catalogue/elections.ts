@@ -82,8 +82,10 @@ export const heartbeat: Step = {
       if (!isDeposed())
         return yield* requireTimers(cluster, `The idle leader ${shortfall} in ${durationText(IDLE_MS)}.`);
       tenures.push(shortfall);
-      cluster.describe(`An election interrupted ${leader}, so clients sent puts until there was a leader again.`);
+      cluster.describe(`An election interrupted ${leader}.`);
+      const requestsBefore = cluster.client.requests.length;
       leader = yield* awaitLeader(cluster);
+      describePolls(cluster, requestsBefore);
     }
     failAsStuck(
       `${LEADERS_MAX} idle leaders in a row were interrupted by an election. Until then, ${tenures.join("; ")}.`,
@@ -235,7 +237,7 @@ export const stepDown: Step = {
     const heldFor = holdOneRound(cluster, leader);
     yield* cluster.until(() => heldFor.size > 0, { polling: [leader] });
     assume(heldFor.size > 0, `${leader} sent no messages to its followers.`);
-    cluster.describe(`The leader ${leader} was cut off, and its last messages were delayed.`);
+    cluster.describe(`The last messages of the leader ${leader} were delayed, and all others to or from it dropped.`);
     const successor = yield* awaitLeader(cluster, followers);
     cluster.release();
     const puts = cluster.except(leader, successor).map((id) => track(cluster, cluster.client.put(id)));
@@ -248,9 +250,11 @@ export const stepDown: Step = {
       .filter(({ request, sentTo }) => request.answer?.leader === leader || (sentTo.has(leader) && sentTo.size === 1))
       .map(({ request }) => request.to);
     if (staleFollowers.length > 0)
-      failAsStuck(`${listText(staleFollowers)} referred the put to ${leader}, which was still cut off.`);
+      failAsStuck(
+        `${listText(staleFollowers)} referred the put to ${leader}, whose messages were still being dropped.`,
+      );
     cluster.stopIntercepting();
-    cluster.describe("The network was healed.");
+    cluster.describe("Normal message delivery resumed.");
     yield* awaitLeader(cluster);
   },
 };
@@ -339,7 +343,7 @@ function* requireTimers(cluster: Cluster, observation: string): Script {
 }
 
 /** Reports the requests that the wait for a leader has sent, because a replica may still crash on one of them. */
-function describePolls(cluster: Cluster): void {
-  const polls = cluster.client.requests.length;
+function describePolls(cluster: Cluster, requestsBefore = 0): void {
+  const polls = cluster.client.requests.length - requestsBefore;
   if (polls > 0) cluster.describe(`Clients sent ${count(polls, "put")} while they waited for a leader.`);
 }

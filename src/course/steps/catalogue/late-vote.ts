@@ -101,7 +101,7 @@ function* deliverOldVotes(cluster: Cluster, candidate: CourseAddress, partner: C
   yield* awaitCampaign(cluster, candidate);
   assume(!hasWon(), `${candidate} appeared to be the leader before the delayed replies arrived.`);
   cluster.release();
-  cluster.describe(`${candidate} was cut off, and started a new election. Only the delayed replies reached it.`);
+  cluster.describe(`${candidate} started a new election, in which only the delayed replies reached it.`);
   cluster.beginTest();
   if (!(yield* cluster.until(hasWon, { timeoutMs: REACTION_MS }))) return;
   cluster.cutOff(candidate, partner);

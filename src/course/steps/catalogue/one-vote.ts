@@ -42,7 +42,7 @@ export const oneVote: Step = {
     cluster.beginTest();
     if ((yield* countWinners(cluster, election)) === 1) return;
     cluster.describe(
-      "Both candidates then acted as the leader. A client wrote a key to one, and read it from the other.",
+      "Both candidates then acted as the leader. A client began to write a key to one, and to read it from the other.",
     );
     yield* putThenGet(cluster, { key, writer: first, reader: second });
     yield* putThenGet(cluster, { key, writer: second, reader: first });

@@ -163,7 +163,9 @@ function* electAndRead(
   { replica, majority, puts }: { replica: CourseAddress; majority: Group; puts: readonly Request[] },
 ): Script {
   yield* repairAndElect(cluster, replica, majority);
-  cluster.describe(`Another put was acknowledged. A client then read the keys, with ${replica} as the leader.`);
+  cluster.describe(
+    `Another put was acknowledged. A client then began to read the keys, with ${replica} as the leader.`,
+  );
   const gets = yield* readAfterPut(cluster, puts);
   assume(areServedBy(replica, gets), `${replica} was replaced before it had answered the gets.`);
 }

@@ -41,8 +41,8 @@ export function* campaignWithStaleLog(
     candidate,
     among.filter((id) => id !== candidate),
   );
-  cluster.describe(`${candidate} started an election, and ${hasWon ? "won" : "did not win"}. The network was healed.`);
   cluster.heal();
+  cluster.describe(`${candidate} started an election, and ${hasWon ? "won" : "did not win"}. The network was healed.`);
   const gets = yield* readAfterPut(cluster, puts, among);
   assume(!hasWon || areServedBy(candidate, gets), `${candidate} won, but was replaced before it had answered a get.`);
   return hasWon;
