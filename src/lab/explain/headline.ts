@@ -4,7 +4,8 @@ import { ownValue } from "../../base/index.ts";
 import type { RunView, TracedReplica, TraceEntry, TraceMembership, TraceNodeId } from "../trace/index.ts";
 import { actingLeader } from "./recording/acting-leader.ts";
 import type { LaneSpan } from "./recording/lanes.ts";
-import { formsQuorum, majoritySize, membershipOf, reachableFrom, votersOf } from "./recording/reach.ts";
+import type { PartitionSpan } from "./recording/partition-spans.ts";
+import { cutOffAmong, formsQuorum, majoritySize, membershipOf, reachableFrom, votersOf } from "./recording/reach.ts";
 import type { Recording } from "./recording/recording.ts";
 import { becomesLeader } from "./recording/role-transitions.ts";
 import { elapsedText } from "./text/elapsed.ts";
@@ -48,9 +49,7 @@ class Moment {
     this.view = recording.stateAfter(event);
     this.leader = this.withRole("leader").toSorted((one, other) => this.termOf(other) - this.termOf(one))[0];
     this.membership =
-      this.leader === undefined
-        ? (recording.memberships.at(this.at) ?? { voters: Object.keys(this.view.replicas) })
-        : membershipOf(this.view, this.leader);
+      this.leader === undefined ? recording.membershipAt(this.at) : membershipOf(this.view, this.leader);
     this.voters = votersOf(this.membership);
   }
 
@@ -73,7 +72,8 @@ class Moment {
   }
 
   #inferred(id: TraceNodeId): LaneSpan | undefined {
-    return this.recording.isInferred(id) ? this.recording.lane(id).at(this.at) : undefined;
+    const { recording, event } = this;
+    return recording.isInferred(id) ? recording.lane(id).spans.findLast((span) => span.event <= event) : undefined;
   }
 
   /** The running voters that can exchange messages with a replica, itself included. */
@@ -143,26 +143,25 @@ function oldLeaderDetail(moment: Moment, leader: TraceNodeId): Phrase | undefine
 
 /** The members that are cut off or down, and the outcome of their newest entry. */
 function cutOffDetail(
-  { voters, membership, recording, view, at }: Moment,
+  { voters, membership, recording, view, event }: Moment,
   { leader, reach }: { readonly leader: TraceNodeId; readonly reach: readonly TraceNodeId[] },
 ): Phrase | undefined {
   const missing = voters.filter((id) => !reach.includes(id));
   if (missing.length === 0) return undefined;
   if (missing.every((id) => view.replicas[id]?.status !== "up")) return absenceDetail(view, missing);
-  const partition = recording.partitions.at(at);
+  const partition = recording.partitions.all.findLast((span) => span.event <= event);
   if (partition === undefined) return undefined;
-  const far = missing.filter((id) => reachableFrom(partition, leader, [id]).length === 0);
-  const { from: since } = recording.partitions.firstOfSeries(
-    partition,
-    (span) => reachableFrom(span, leader, far).length === 0,
-  );
-  // The smaller side is the one that is cut off.
-  const near = voters.filter((id) => !far.includes(id));
-  const isolated = formsQuorum(membership, near)
-    ? far
-    : [...new Set([...near, leader])].filter((id) => id === leader || reach.includes(id));
-  const cut = say`${listText(isolated)} ${isolated.length === 1 ? "has" : "have"} been cut off since ${seconds(since)}.`;
-  const lost = isolated === far ? replacedEntry(view, { leader, missing: far }) : undefined;
+  const since = (holds: (span: PartitionSpan) => boolean) =>
+    seconds(recording.partitions.firstOfSeries(partition, holds).from);
+  const isolated = cutOffAmong(partition, voters.includes(leader) ? voters : [leader, ...voters], membership);
+  if (isolated.length === 0) {
+    const far = missing.filter((id) => reachableFrom(partition, leader, [id]).length === 0);
+    const from = since((span) => reachableFrom(span, leader, far).length === 0);
+    return say`${leader} has had no working link to ${listText(far)} since ${from}.`;
+  }
+  const from = since((span) => cutOffAmong(span, isolated, membership).length === isolated.length);
+  const cut = say`${listText(isolated)} ${isolated.length === 1 ? "has" : "have"} been cut off since ${from}.`;
+  const lost = isolated.includes(leader) ? undefined : replacedEntry(view, { leader, missing: isolated });
   if (lost === undefined || recording.entries.commitOf(lost.entry.index)?.term === lost.entry.term) return cut;
   return say`${cut} The newest entry of ${lost.replica}, ${entryName(lost.entry)}, never committed: ${leader} has another one in its place.`;
 }

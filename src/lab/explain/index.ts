@@ -18,6 +18,7 @@ export { classifyMessage, type MessageMeaning } from "./recording/message-meanin
 export { type Messages, OUTCOME } from "./recording/messages.ts";
 export type { Operations, TracedOperation } from "./recording/operations.ts";
 export type { PartitionSpan } from "./recording/partition-spans.ts";
+export { cutOffAmong, isCut } from "./recording/reach.ts";
 export { Recording } from "./recording/recording.ts";
 export type { RoleState, RoleTransition } from "./recording/role-transitions.ts";
 export { isRoutine } from "./recording/routine.ts";

@@ -165,8 +165,8 @@ function roleLines(recording: Recording, { replica, role, term }: StateEvent, nu
   const before = recording.transitions.roleStateBefore(replica, number).role;
   const inTerm = term ?? recording.transitions.roleStateAfter(replica, number).term;
   if (role === before) return [];
-  // Without a term, the role was not reported by the replica itself. The runner took it from messages, and may be
-  // wrong.
+  // The course runner guesses the leader from messages, and may be wrong.
+  if (recording.isInferred(replica)) return [];
   if (inTerm === undefined) return role === "leader" ? [{ text: () => say`${replica} acts as the leader` }] : [];
   switch (role) {
     case "leader":

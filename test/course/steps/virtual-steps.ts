@@ -100,10 +100,12 @@ export function runStep(
   { seed, observe }: { seed: number; observe?: (event: TraceEvent) => void },
 ) {
   const attempts: Attempt[] = [];
+  const traces: TraceEvent[][] = [];
   for (;;) {
     const options = { seed: `${seed}/${step.name}/${attempts.length}`, attempt: attempts.length + 1 };
     const config = { name: step.name, step: step.name, replicas: 5 };
     const trace: TraceEvent[] = [runEventOf(config, { seed: options.seed, producer: "test" })];
+    traces.push(trace);
     const record = (event: TraceEvent) => {
       trace.push(event);
       observe?.(event);
@@ -116,6 +118,7 @@ export function runStep(
     return {
       ...judgement,
       attempts,
+      traces,
       report: `${step.name}; replay: KEELSON_SEED=${seed} node --test ${process.argv[1]}\n${JSON.stringify(attempts, null, 2)}`,
     };
   }

@@ -53,7 +53,7 @@ function operationOf(client: string, fromMs: number): Question {
 test("the headline names the leader, and the members that it can and cannot reach", () => {
   const text = sections({
     "n3 has just won": headlineAt(won),
-    "2.200 s: a follower is cut off": headlineAt(at(2.2)),
+    "2.200 s: a follower has lost its link to the leader": headlineAt(at(2.2)),
     "2.275 s: the leader is cut off": headlineAt(at(2.275)),
     "8.140 s: during a pre-vote": headlineAt(at(8.14)),
     "8.200 s: the old leader has an entry that was replaced": headlineAt(at(8.2)),

@@ -33,6 +33,6 @@ test("two of three voters are a majority, however many spare machines are on the
   const spare = { type: "state", at: 10, role: "follower" } as const;
   const rest = ["n3", "n5"].map((replica) => ({ ...spare, replica }));
   const recording = recordingOf([...START, ...rest, { type: "partition", at: 20, groups: [["n1", "n2"], others] }]);
-  assert.deepEqual(recording.partitions.at(20)?.withoutMajority, new Set(others));
+  assert.deepEqual(recording.cutOffAt(20).toSorted(), others);
   assert.equal(plainText(eventText(recording, recording.eventCount)), "n3, n4 and n5 are cut off");
 });

@@ -1,5 +1,5 @@
 // The lanes of a timeline: each member's roles over time. Colour shows the term, shape the role.
-import type { LaneSpan, Recording } from "../../../src/lab/explain/index.ts";
+import type { LaneSpan, PartitionSpan, Recording } from "../../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../../src/lab/trace/index.ts";
 import { withLearnerSpans } from "../learners.ts";
 import { type Palette, termColour } from "../term-colour.ts";
@@ -225,13 +225,14 @@ function paintPartitions(
   const { scale, top, laneHeight, barHeight } = layout;
   const labelBoxes: Box[] = [];
   const end = Math.min(scale.to, recording.endMs);
-  for (const { from, to, withoutMajority } of recording.partitions.all) {
+  for (const { from, to } of recording.partitions.all.flatMap((span) => splitByMembership(recording, span))) {
     if (to <= scale.from || from >= end) continue;
     const x = Math.max(scale.left, xAt(scale, from));
     const width = xAt(scale, Math.min(to, end)) - x;
     if (width < 1) continue;
+    const cutOff = recording.cutOffAt(from);
     for (const [laneIndex, member] of members.entries()) {
-      if (!withoutMajority.has(member)) continue;
+      if (!cutOff.includes(member)) continue;
       const y = top + laneHeight * laneIndex;
       hatch(context, { x, y, width, height: laneHeight }, { colour: palette.hatch, lineWidth: 1.2, spacing: 5 });
       if (barHeight < LABELLED_HEIGHT_MIN || laneHeight < 44 || width < 60) continue;
@@ -245,4 +246,10 @@ function paintPartitions(
     }
   }
   return labelBoxes;
+}
+
+/** Who is cut off can change with the membership, while the partition stays the same. */
+function splitByMembership({ memberships }: Recording, { from, to }: PartitionSpan): { from: number; to: number }[] {
+  const starts = [from, ...memberships.spans.map((span) => span.from).filter((ms) => from < ms && ms < to)];
+  return starts.map((start, index) => ({ from: start, to: starts[index + 1] ?? to }));
 }

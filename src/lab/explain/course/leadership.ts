@@ -95,8 +95,8 @@ export function leadershipMoment(leadership: LeadershipSpan): Moment {
 }
 
 /** The partition that leaves a replica without a majority at a time. */
-export function partitionMoment({ partitions }: Recording, replica: string, at: number): Moment | undefined {
-  const partition = partitions.at(at);
-  if (partition?.withoutMajority.has(replica) !== true) return undefined;
+export function partitionMoment(recording: Recording, replica: string, at: number): Moment | undefined {
+  const partition = recording.partitions.at(at);
+  if (partition === undefined || !recording.cutOffAt(at).includes(replica)) return undefined;
   return { event: partition.event, name: "Cut", text: `A partition cut ${replica} off from the majority.` };
 }

@@ -2,6 +2,7 @@
 import type { TraceRole } from "../../trace/index.ts";
 import { Lane, type LaneSpan } from "./lanes.ts";
 import { isAppend, isVoteRequest, type RecordedPeerMessage } from "./peer-messages.ts";
+import type { RoleTransition } from "./role-transitions.ts";
 
 /** Evidence of a replica's role or term. */
 interface RoleEvidence {
@@ -50,6 +51,14 @@ export function inferLanes(
   observations.sort((one, other) => one.event - other.event);
   const byReplica = Map.groupBy(observations, ({ replica }) => replica);
   return new Map(replicas.map((replica) => [replica, inferLane(byReplica.get(replica) ?? [])]));
+}
+
+/** The changes of role in an inferred lane. They omit the term, as a sign that the replica did not report them. */
+export function transitionsOf(replica: string, { spans }: Lane): readonly Omit<RoleTransition, "isVictory">[] {
+  const stateOf = (span: LaneSpan | undefined) => ({ role: span?.role, term: undefined, leader: undefined });
+  return spans.slice(1).map((span, previous) => {
+    return { event: span.event, at: span.from, replica, before: stateOf(spans[previous]), after: stateOf(span) };
+  });
 }
 
 /** Builds the lane of one replica from its signs, which are in the order of the trace. */

@@ -1,5 +1,5 @@
-// The network partitions of a run, and the replicas that each one leaves without a majority.
-import type { CutLink, PartitionEvent, TraceMembership, TraceNodeId } from "../../trace/index.ts";
+// The network partitions of a run.
+import type { CutLink, PartitionEvent, TraceNodeId } from "../../trace/index.ts";
 
 /** A period with one fixed partition. */
 export interface PartitionSpan {
@@ -10,8 +10,6 @@ export interface PartitionSpan {
   readonly to: number;
   readonly groups: readonly (readonly TraceNodeId[])[];
   readonly oneWay: readonly CutLink[];
-  /** The replicas whose group had no majority of the voters when the cut began. */
-  readonly withoutMajority: ReadonlySet<TraceNodeId>;
 }
 
 export class PartitionSpans {
@@ -40,16 +38,10 @@ export class PartitionSpans {
     return first;
   }
 
-  cut({ at, groups, oneWay = [] }: PartitionEvent, event: number, membership?: TraceMembership): void {
+  cut({ at, groups, oneWay = [] }: PartitionEvent, event: number): void {
     this.heal(at);
-    const { voters = groups.flat(), outgoing = [] } = membership ?? {};
-    const quorums = outgoing.length === 0 ? [voters] : [voters, outgoing];
-    const minorities = groups.filter((group) =>
-      quorums.some((ids) => ids.filter((id) => group.includes(id)).length * 2 <= ids.length),
-    );
     if (groups.length < 2 && oneWay.length === 0) return;
-    const withoutMajority = new Set(minorities.flat());
-    this.#spans.push({ event, from: at, to: Number.POSITIVE_INFINITY, groups, oneWay, withoutMajority });
+    this.#spans.push({ event, from: at, to: Number.POSITIVE_INFINITY, groups, oneWay });
   }
 
   heal(at: number): void {

@@ -28,6 +28,15 @@ export function reachesQuorum(
   return formsQuorum(membership, reachableFrom(partition, replica, votersOf(membership)));
 }
 
+/** The replicas that cannot exchange messages with a quorum. Texts and drawings call only these "cut off". */
+export function cutOffAmong(
+  partition: PartitionView | undefined,
+  replicas: readonly TraceNodeId[],
+  membership: TraceMembership,
+): readonly TraceNodeId[] {
+  return replicas.filter((replica) => !reachesQuorum(partition, replica, membership));
+}
+
 /** The membership as `replica` knows it. If the trace reports none, all replicas are voters. */
 export function membershipOf({ replicas }: RunView, replica: TraceNodeId): TraceMembership {
   return ownValue(replicas, replica)?.membership ?? { voters: Object.keys(replicas) };

@@ -12,6 +12,7 @@ import {
   type RunView,
   type SendEvent,
   type TraceEvent,
+  type TraceMembership,
   type TraceNodeId,
   type VerdictEvent,
   type ViolationEvent,
@@ -19,7 +20,7 @@ import {
 import { learnDialect } from "./dialect.ts";
 import { Disks, type EntryId } from "./disks.ts";
 import { EntryHistory } from "./entries.ts";
-import { inferLanes, type LifecycleEvent } from "./inferred-lanes.ts";
+import { inferLanes, type LifecycleEvent, transitionsOf } from "./inferred-lanes.ts";
 import { Lane } from "./lanes.ts";
 import { Memberships } from "./memberships.ts";
 import { classifyMessage, fieldOf, type MessageMeaning } from "./message-meaning.ts";
@@ -27,6 +28,7 @@ import { Messages } from "./messages.ts";
 import { Operations } from "./operations.ts";
 import { PartitionSpans } from "./partition-spans.ts";
 import { peerMessagesOf, type RecordedPeerMessage } from "./peer-messages.ts";
+import { cutOffAmong } from "./reach.ts";
 import { RoleTransitions, roleStateOf } from "./role-transitions.ts";
 
 /**
@@ -51,11 +53,12 @@ export class Recording {
   readonly memberships = new Memberships();
   readonly #disks = new Disks();
   readonly entries = new EntryHistory(this.#disks);
-  readonly transitions = new RoleTransitions();
   /** The violations that the trace reports, in order of time. */
   readonly violations: { readonly event: number; readonly violation: ViolationEvent }[] = [];
   readonly lifecycleEvents: LifecycleEvent[] = [];
   readonly #events: TraceEvent[] = [];
+  readonly #reportedTransitions = new RoleTransitions();
+  #transitions = this.#reportedTransitions;
   readonly #state = new RunState();
   /** The checkpoints for `stateAfter`. */
   readonly #checkpoints: { readonly event: number; readonly view: RunView }[] = [];
@@ -81,6 +84,11 @@ export class Recording {
 
   get operations(): Operations {
     return this.#operations;
+  }
+
+  /** The changes of role. Like `lane`, they are inferred from messages if a replica reported no term. */
+  get transitions(): RoleTransitions {
+    return this.#transitions;
   }
 
   /** The trace's header event, or undefined if it has not been added yet. */
@@ -124,7 +132,17 @@ export class Recording {
 
   /** The replicas that count towards a majority at a time: no learners, and no spare machines. */
   votersAt(ms: number): readonly TraceNodeId[] {
-    return this.memberships.at(ms)?.voters ?? this.replicas;
+    return this.membershipAt(ms).voters;
+  }
+
+  /** The cluster's membership at a time. If the trace reports none, all replicas are voters. */
+  membershipAt(ms: number): TraceMembership {
+    return this.memberships.at(ms) ?? { voters: this.replicas };
+  }
+
+  /** The replicas that cannot exchange messages with a quorum at a time. */
+  cutOffAt(ms: number): readonly TraceNodeId[] {
+    return cutOffAmong(this.partitions.at(ms), this.replicas, this.membershipAt(ms));
   }
 
   /** The event with this number. Throws RangeError when there is none. */
@@ -174,6 +192,11 @@ export class Recording {
     this.#guesses = yield* learnDialect(this.#peers, this.operations.all, { guessesFields: this.#guessesFields });
     this.#completedEventCount = this.eventCount;
     this.#inferredLanes = inferLanes(this.replicas, this.#peers, this.lifecycleEvents);
+    const changes = this.replicas.flatMap((replica) =>
+      this.isInferred(replica) ? transitionsOf(replica, this.lane(replica)) : this.#reportedTransitions.of(replica),
+    );
+    this.#transitions = new RoleTransitions();
+    for (const change of changes.toSorted((one, other) => one.event - other.event)) this.#transitions.observe(change);
   }
 
   /** The guesses about the fields of a completed course run, as clauses such as "the field “t” is the term". */
@@ -221,14 +244,10 @@ export class Recording {
     return this.isInferred(replica) ? this.inferredLane(replica) : this.#reportedLane(replica);
   }
 
-  /**
-   * Whether `lane` is inferred from messages. If so, the roles in `transitions` and `stateAfter` are only the test
-   * runner's guesses.
-   */
+  /** Whether `lane` is inferred from messages. If so, the roles in `stateAfter` are only the test runner's guesses. */
   isInferred(replica: TraceNodeId): boolean {
-    return (
-      this.#inferredLanes.has(replica) && this.transitions.of(replica).every(({ after }) => after.term === undefined)
-    );
+    const hasReportedTerm = this.#reportedTransitions.of(replica).some(({ after }) => after.term !== undefined);
+    return this.#inferredLanes.has(replica) && !hasReportedTerm;
   }
 
   /** Returns a replica's roles and terms as inferred from its messages alone. */
@@ -268,7 +287,7 @@ export class Recording {
     this.#state.apply(event);
     if (replica !== undefined && before !== undefined) {
       const after = roleStateOf(this.#state.replica(replica));
-      this.transitions.observe({ event: number, at: event.at, replica, before, after });
+      this.#reportedTransitions.observe({ event: number, at: event.at, replica, before, after });
     }
     this.#indexEvent(event, number);
     if (number < this.#nextCheckpoint) return;
@@ -333,7 +352,7 @@ export class Recording {
         this.#verdict = event;
         return;
       case "partition":
-        return this.partitions.cut(event, number, this.memberships.at(event.at));
+        return this.partitions.cut(event, number);
       case "heal":
         return this.partitions.heal(event.at);
       case "state":

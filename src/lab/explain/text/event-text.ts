@@ -36,7 +36,7 @@ export function eventText(recording: Recording, number: number): Phrase {
     case "persist":
       return persistText(event);
     case "partition":
-      return partitionWords(event, recording.replicas, recording.votersAt(event.at));
+      return partitionWords(recording, event, event.at);
     case "heal":
       return say`all links work again`;
     default:

@@ -1,28 +1,21 @@
 // A network partition in words.
 import type { PartitionView, TraceNodeId } from "../../trace/index.ts";
-import { isCut } from "../recording/reach.ts";
+import { cutOffAmong, isCut } from "../recording/reach.ts";
+import type { Recording } from "../recording/recording.ts";
 import { type Phrase, say } from "./phrase.ts";
 import { listText } from "./words.ts";
 
 /**
- * Names the replicas without a majority: "n1 and n2 are cut off". If only single links are cut, names the replica that
+ * Names the replicas that are cut off: "n1 and n2 are cut off". If only single links are cut, names the replica that
  * they share.
  */
-export function partitionWords(
-  partition: PartitionView,
-  replicas: readonly TraceNodeId[],
-  voters: readonly TraceNodeId[],
-): Phrase {
+export function partitionWords(recording: Recording, partition: PartitionView, ms: number): Phrase {
   const { groups } = partition;
-  const minorities = groups.filter((group) => voters.filter((id) => group.includes(id)).length * 2 <= voters.length);
-  if (groups.length > 1 && minorities.length < groups.length) {
-    const isolated = minorities.flat();
-    return say`${listText(isolated)} ${isolated.length === 1 ? "is" : "are"} cut off`;
-  }
-  if (groups.length > 1) {
-    return say`the network splits into ${groups.length} parts, none of them a majority`;
-  }
-  return linkWords(partition, replicas);
+  if (groups.length < 2) return linkWords(partition, recording.replicas);
+  const isolated = cutOffAmong(partition, groups.flat(), recording.membershipAt(ms));
+  if (isolated.length === groups.flat().length)
+    return say`the network splits into ${groups.length} parts, and no member reaches a majority`;
+  return say`${listText(isolated)} ${isolated.length === 1 ? "is" : "are"} cut off`;
 }
 
 function linkWords(partition: PartitionView, replicas: readonly TraceNodeId[]): Phrase {

@@ -81,7 +81,7 @@ function detailOf(
   const { role, term, leader } = transitions.roleStateAfter(replica, event);
   if (successor !== undefined) {
     const { replica: other, after, at } = successor;
-    return say`${replica} still acts as the leader of term ${term ?? "?"}. ${other} has led term ${after.term ?? "?"} since ${seconds(at)}, and ${replica} does not know.`;
+    return say`${replica} still acts as the leader of term ${term ?? "?"}. ${other} won term ${after.term ?? "?"} at ${seconds(at)}, and ${replica} does not know.`;
   }
   if (role === "leader") return say`${replica} leads, but had applied only the entries up to ${appliedIndex}.`;
   const belief = leader === replica ? "considers itself the leader" : `follows ${leader}`;
@@ -132,12 +132,11 @@ function newerLeader({ transitions }: Recording, event: number, replica: TraceNo
 /** The successor's election, and the reason why the old leader didn't notice it. */
 function successionSteps(recording: Recording, successor: RoleTransition, old: TraceNodeId): readonly DraftStep[] {
   const { handover } = electionOf(recording, successor.replica, successor.event);
-  const { replicas, partitions } = recording;
-  const cut = partitions.all.findLast(
+  const cut = recording.partitions.all.findLast(
     (each) =>
       each.from <= successor.at + 1000 &&
       each.to > successor.at &&
-      !reachesQuorum(each, old, { voters: recording.votersAt(each.from) }),
+      !reachesQuorum(each, old, recording.membershipAt(each.from)),
   );
   const steps: DraftStep[] = [
     {
@@ -152,7 +151,7 @@ function successionSteps(recording: Recording, successor: RoleTransition, old: T
       event: cut.event,
       at: cut.from,
       name: "Partition",
-      text: say`a partition: ${partitionWords(cut, replicas, recording.votersAt(cut.from))}`,
+      text: say`a partition: ${partitionWords(recording, cut, cut.from)}`,
     });
   }
   if (handover !== undefined) {

@@ -24,14 +24,11 @@ export function stallStory(recording: Recording, broken: BrokenRule): StoryDraft
       text: say`${what} was the last entry to commit`,
     });
   }
-  const healed = recording.partitions.all.findLast(({ to }) => to <= violation.at && to > (lastCommit?.at ?? 0));
-  if (healed !== undefined) {
-    steps.push({
-      event: recording.eventAt(healed.to),
-      at: healed.to,
-      name: "Change",
-      text: say`the network changed for the last time`,
-    });
+  const change =
+    recording.events.slice(0, event).findLastIndex(({ type }) => type === "partition" || type === "heal") + 1;
+  if (change > since) {
+    const text = say`the network changed for the last time`;
+    steps.push({ event: change, at: recording.event(change).at, name: "Change", text });
   }
   steps.push(...campaignSteps(recording, { since, until: event }));
   const text = say`${strong(`nothing had committed for ${elapsedText({ from: lastCommit?.at ?? 0, to: violation.at })}`)}, though a majority was connected`;
@@ -43,7 +40,7 @@ export function stallStory(recording: Recording, broken: BrokenRule): StoryDraft
   };
 }
 
-/** Describes the two most frequent candidates: how many elections each started, and who rejected its last request. */
+/** Describes the two most frequent candidates: how often each timed out, and who rejected its last request. */
 function campaignSteps(recording: Recording, { since, until }: { since: number; until: number }): readonly DraftStep[] {
   const campaigns = new Map<TraceNodeId, { times: number; event: number; refusedBy: Set<TraceNodeId> }>();
   for (let number = since; number < until; number++) {
@@ -63,7 +60,7 @@ function campaignSteps(recording: Recording, { since, until }: { since: number; 
     .slice(0, 2)
     .map(([replica, { times, event, refusedBy }]) => {
       const refusal = refusedBy.size === 0 ? "" : `; at the end ${listText([...refusedBy].toSorted())} refused`;
-      const text = say`${replica} asked for votes ${times === 1 ? "once" : `${times} times`} since${refusal}`;
+      const text = say`${replica} timed out ${times === 1 ? "once" : `${times} times`} since${refusal}`;
       return { event, at: recording.event(event).at, name: "Failed elections", text };
     });
 }

@@ -30,9 +30,11 @@ function voteSteps(
       const text = say`${replica} restarted${event.wiped === true ? " with an empty disk" : ""}`;
       steps.push({ event: number, at: event.at, name: "Restart", text });
     }
-    if (event.type === "state" && event.votedFor != null) {
-      const { term } = recording.transitions.roleStateAfter(replica, number);
-      const text = say`${replica} voted for ${event.votedFor === replica ? "itself" : event.votedFor} in term ${term ?? "?"}`;
+    // A second vote for the same candidate changes only the term.
+    if (event.type === "state" && (event.votedFor ?? event.term) !== undefined) {
+      const { term, votedFor } = recording.stateAfter(number).replicas[replica] ?? {};
+      if (votedFor == null) continue;
+      const text = say`${replica} voted for ${votedFor === replica ? "itself" : votedFor} in term ${term ?? "?"}`;
       steps.push({ event: number, at: event.at, name: "Vote", text });
       break;
     }

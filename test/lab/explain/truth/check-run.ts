@@ -1,4 +1,5 @@
 // Asks for the explanations of a run, as `trace why`, the viewer and the playground do, and checks every sentence.
+import assert from "node:assert/strict";
 import { Prng } from "../../../../src/base/index.ts";
 import {
   headline,
@@ -6,8 +7,10 @@ import {
   notableMoments,
   plainText,
   type Recording,
+  story,
   why,
 } from "../../../../src/lab/explain/index.ts";
+import { findRule } from "../../../../src/lab/rules/index.ts";
 import type { Scenario } from "../../../../src/lab/simulator/index.ts";
 import { recordingOf } from "../recordings.ts";
 import type { Claim, Context, Verdicts } from "./claims.ts";
@@ -26,6 +29,7 @@ import {
   MEMBER_CLAIMS,
   VICTORY_IS_COMPLETE,
 } from "./role-claims.ts";
+import { STORY_CLAIMS } from "./story-claims.ts";
 
 /** The sizes of the samples in each run. Every election is checked in addition. */
 const MOMENTS = 30;
@@ -74,6 +78,25 @@ export function checkRun(scenario: Scenario, verdicts: Verdicts): void {
   const lines = narrate(recording, { from: 1, to: end.event }).filter(({ isMinor }) => isMinor !== true);
   checkLines(run, lines, NARRATION_CLAIMS, { asked: end });
   checkLines(run, notableMoments(recording), NOTABLE_CLAIMS, { asked: end });
+}
+
+/** Runs a scenario that breaks a rule, and adds the verdicts on the story of the violation. */
+export function checkViolation(scenario: Scenario, verdicts: Verdicts): void {
+  const { events, facts } = observe(scenario);
+  const recording = recordingOf(events);
+  const { event, violation } = recording.violations[0] ?? assert.fail("no rule was broken");
+  const { title, detail = [], steps } = story(recording) ?? assert.fail("the violation has no story");
+  const asked = { event, at: violation.at };
+  const { did, harm } = findRule(violation.rule)?.words ?? assert.fail(`${violation.rule} has no description`);
+  const sentences = [title, detail].flatMap((phrase) => plainText(phrase).split(/(?<=\.) /));
+  const lines = [...sentences.map((text) => ({ ...asked, text: [text] })), ...steps];
+  const isDerived = (text: string) => text !== violation.detail && !text.endsWith(did) && !harm.includes(text);
+  checkLines(
+    { recording, facts, verdicts },
+    lines.filter(({ text }) => isDerived(plainText(text))),
+    STORY_CLAIMS,
+    { asked },
+  );
 }
 
 function checkLines<Subject>(

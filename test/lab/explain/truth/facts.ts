@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { PeerMessage } from "../../../../src/db/replica/index.ts";
 import type { OperationOutcome } from "../../../../src/lab/simulator/clients/client.ts";
 import type { ClientResponse } from "../../../../src/lab/simulator/clients/client-messages.ts";
-import type { OperationRequest } from "../../../../src/lab/simulator/index.ts";
+import { isQuorumOf, type OperationRequest } from "../../../../src/lab/simulator/index.ts";
 import type { LogImage } from "../../../../src/lab/simulator/invariants/log-image.ts";
 import type { Membership, Message, Role } from "../../../../src/raft/index.ts";
 
@@ -103,6 +103,21 @@ export class Facts {
   areConnected(one: string, other: string, at: number, event = Number.POSITIVE_INFINITY): boolean {
     const { links = [] } = this.cuts.findLast((cut) => cut.at <= at && cut.event < event) ?? {};
     return !links.includes(`${one}>${other}`) && !links.includes(`${other}>${one}`);
+  }
+
+  /** Whether a node cannot exchange messages with a quorum. */
+  isCutOff(node: string, membership: Membership, at: number, event?: number): boolean {
+    return !isQuorumOf(
+      membership,
+      new Set(votersOf(membership).filter((id) => this.areConnected(node, id, at, event))),
+    );
+  }
+
+  /** The configuration of the leader with the highest term up to an event, or else the initial one. */
+  membershipAfter(until: number): Membership {
+    const leaders = this.states.filter(({ event, role }) => event <= until && role === "leader");
+    const state = leaders.toSorted((one, other) => one.term - other.term).at(-1) ?? this.states[0];
+    return state?.membership ?? assert.fail("no member has started");
   }
 
   /** The members that granted a candidate their vote or pre-vote for a term, up to an event. */

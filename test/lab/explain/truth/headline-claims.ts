@@ -30,6 +30,13 @@ function assertReach(
   assert.equal(isQuorum(reached, membership), canCommit, "they are a quorum, or are not");
 }
 
+/** Asserts that a condition of the network has held from the time `since` until now, and not before. */
+function assertSince({ facts, asked }: Context, since: string, holds: (at: number) => boolean): void {
+  const past = facts.cuts.filter(({ at }) => at <= asked.at);
+  const first = past[past.findLastIndex(({ at }) => !holds(at)) + 1];
+  assert.equal(since, first && shown(first.at), `that has been so since ${first?.at}`);
+}
+
 function firstUncommitted(context: Context): { readonly entry: EntryId; readonly member: string } {
   const { id, commitIndex } = requireLeader(context);
   const term = context.facts.logOf(id, context.asked.event)?.termAt(commitIndex + 1);
@@ -84,18 +91,15 @@ export const HEADLINE_CLAIMS: readonly Claim<OfLeadership>[] = [
   [
     /^(.+) (?:has|have) been cut off since ([\d.]+) s\.$/,
     (context, list, since) => {
-      const { facts, asked } = context;
-      const { id: leader, membership } = requireLeader(context);
-      const named = namesIn(list);
-      // If the leader is among them, they are cut off from the voters that it cannot reach.
-      const far = named.includes(leader)
-        ? votersOf(membership).filter((id) => !facts.areConnected(leader, id, asked.at))
-        : named;
-      const isCut = (at: number) => far.length > 0 && far.every((id) => !facts.areConnected(leader, id, at));
-      const past = facts.cuts.filter(({ at }) => at <= asked.at);
-      const first = past[past.findLastIndex(({ at }) => !isCut(at)) + 1];
-      assert.equal(since, first && shown(first.at), `they have been cut off since ${first?.at}`);
+      const { facts } = context;
+      const { membership } = requireLeader(context);
+      assertSince(context, since, (at) => namesIn(list).every((id) => facts.isCutOff(id, membership, at)));
     },
+  ],
+  [
+    /^(\w+) has had no working link to (.+) since ([\d.]+) s\.$/,
+    (context, leader, list, since) =>
+      assertSince(context, since, (at) => namesIn(list).every((id) => !context.facts.areConnected(leader, id, at))),
   ],
   [
     /^The newest entry of (\w+), .+, never committed: \w+ has another one in its place\.$/,
@@ -131,11 +135,7 @@ export const HEADLINE_CLAIMS: readonly Claim<OfLeadership>[] = [
     /^No leader: only (\d+) of (\d+) members are up, and (\d+) are needed to elect a leader\.$/,
     ({ facts, asked }, up, total, needed) => {
       // Members can disagree on the configuration. The count must hold for the one that the latest leader had.
-      const leader = facts.states
-        .filter(({ event, role }) => event <= asked.event && role === "leader")
-        .toSorted((one, other) => one.term - other.term)
-        .at(-1);
-      const { voters } = (leader ?? facts.states[0])?.membership ?? assert.fail("no member has started");
+      const { voters } = facts.membershipAfter(asked.event);
       const running = voters.filter((id) => facts.isRunning(id, asked));
       assert.deepEqual([up, total, needed].map(Number), [
         running.length,

@@ -18,6 +18,29 @@ function sentAt({ facts, step }: Context, type: string): { readonly term: number
   return message;
 }
 
+/** The nodes that cannot reach a quorum after the step's change of the network. */
+function cutOffAt({ facts, step }: Context, nodes: readonly string[]): readonly string[] {
+  return nodes.filter((id) => facts.isCutOff(id, facts.membershipAfter(step.event), step.at, step.event + 1));
+}
+
+export const PARTITION_CLAIMS: readonly Claim[] = [
+  [
+    /^(?:a partition: )?(.+) (?:is|are) cut off$/,
+    (context, list) => assertSameNames(namesIn(list), cutOffAt(context, namesIn(list))),
+  ],
+  [
+    /no member reaches a majority$/,
+    (context) => {
+      const nodes = context.facts.statesAfter(context.step.event).map(({ id }) => id);
+      assertSameNames(nodes, cutOffAt(context, nodes));
+    },
+  ],
+  [
+    /links are cut|loses its link|no longer hear/,
+    ({ facts, step }) => assert.ok(facts.cuts.some(({ at, links }) => at === step.at && links.length > 0)),
+  ],
+];
+
 export const NARRATION_CLAIMS: readonly Claim[] = [
   [
     /^(\w+) (wins the election for|starts an election in) term (\d+)$/,
@@ -87,10 +110,7 @@ export const NARRATION_CLAIMS: readonly Claim[] = [
     /^all links work again$/,
     ({ facts, step }) => assert.ok(facts.cuts.some(({ at, links }) => at === step.at && links.length === 0)),
   ],
-  [
-    /cut|split|loses its link|no longer hear/,
-    ({ facts, step }) => assert.ok(facts.cuts.some(({ at, links }) => at === step.at && links.length > 0)),
-  ],
+  ...PARTITION_CLAIMS,
 ];
 
 /** The running leaders at a time, after all of its events. */

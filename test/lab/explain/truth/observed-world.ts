@@ -22,21 +22,26 @@ import { checkLiveness } from "../../../../src/lab/simulator/liveness.ts";
 import type { SimulatedMachine } from "../../../../src/lab/simulator/machine/machine.ts";
 import type { CrashDamage } from "../../../../src/lab/simulator/machine/machine-disk.ts";
 import type { Envelope } from "../../../../src/lab/simulator/network/network.ts";
-import { planActions } from "../../../../src/lab/simulator/simulate-seed.ts";
+import { planActions, recordViolation } from "../../../../src/lab/simulator/simulate-seed.ts";
 import type { NetworkMessage } from "../../../../src/lab/simulator/tracing/trace-events.ts";
 import { World } from "../../../../src/lab/simulator/world.ts";
 import type { TraceEvent } from "../../../../src/lab/trace/index.ts";
 import type { Entry, Ready } from "../../../../src/raft/index.ts";
 import { Facts, type Moment, type NodeState } from "./facts.ts";
 
-/** Runs a scenario, and returns its trace together with the facts. */
+/** Runs a scenario up to its first violation, and returns its trace together with the facts. */
 export function observe(scenario: Scenario): { readonly events: readonly TraceEvent[]; readonly facts: Facts } {
   const { settings, decisions, liveness } = scenario;
   const events: TraceEvent[] = [];
   const world = new ObservedWorld(scenario, events);
   world.start();
   planActions(world, decisions);
-  world.run(settings.safetyMs);
+  try {
+    world.run(settings.safetyMs);
+  } catch (error) {
+    recordViolation(world, error);
+    return { events, facts: world.facts };
+  }
   if (liveness) {
     checkLiveness(
       world,

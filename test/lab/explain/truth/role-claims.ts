@@ -63,11 +63,7 @@ function endOfPause({ pauses }: Facts, leader: NodeState, since: string): number
 }
 
 function endOfCut(facts: Facts, { id, membership }: NodeState, since: string): number {
-  const isCutOff = (at: number) =>
-    !isQuorum(
-      votersOf(membership).filter((other) => facts.areConnected(id, other, at)),
-      membership,
-    );
+  const isCutOff = (at: number) => facts.isCutOff(id, membership, at);
   const cut = facts.cuts.find(({ at }) => shown(at) === since && isCutOff(at));
   assert.ok(cut, "it was not cut off then");
   assert.ok(!isCutOff(cut.at - 0.0005), "it was cut off earlier");
