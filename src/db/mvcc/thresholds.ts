@@ -1,5 +1,8 @@
 // The sizes at which the store divides its work into batches, or stops caching. Production always uses the defaults.
 // Tests and the simulator lower them, so that a store with a few keys runs the same code as a large one.
+//
+// To let seeds lower another size, add it to StoreThresholds. The compiler then asks for its default, its small values,
+// its field in scenario files, and an injected bug.
 import { STEP_UNITS } from "./step-budget.ts";
 
 /** No threshold may change a response, an event or the stored data. Each is a positive integer. */

@@ -1,4 +1,6 @@
 // Generates the random settings of a `join` run: hosts, initial members, and enabled fault kinds (swarm testing).
+//
+// To add a fault, schedule it here, and implement it in faults.ts.
 import type { Prng } from "../../base/index.ts";
 import {
   EPISODE_KINDS,

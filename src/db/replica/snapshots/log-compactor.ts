@@ -2,7 +2,9 @@
 // reference to the engine (a SnapshotRef), so this writes one small file, whatever the size of the store.
 //
 // Compaction by entry count never drops entries that an active follower needs. Only the memory and disk limits do, and
-// the follower is then served from the WAL if possible (log-retention.ts).
+// the follower is then served from the WAL if possible (log-retention.ts). Otherwise, a follower that receives a
+// snapshot during heavy writes would immediately need another one. Followers do not keep entries for each other, so a
+// leader change can cause an additional transfer.
 //
 // A low disk alone is no reason to drop entries from memory, where they can still serve followers. Without compaction
 // under pressure, the disk limit therefore only trims the WAL: it saves a snapshot, which releases old segments, but does

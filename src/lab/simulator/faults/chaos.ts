@@ -1,5 +1,14 @@
 // The fault injector of the safety phase. It generates load and faults at random times, and records them as replayable
 // actions.
+//
+// To add a fault, follow these steps. A good example to copy is `swizzle`, which disconnects replicas one by one.
+//
+// 1. Add the fault to the `Rates` type in ../settings.ts.
+// 2. Give it a random rate for some of the seeds in ../generate-settings.ts.
+// 3. Add it to the `faults` table in `begin`. Build it from actions, such as a crash or a partition, so that it can be
+//    replayed, and so that `keelson shrink` can remove the actions that a failure does not need.
+// 4. If you need a new action, copy "clog". An action needs a type, an implementation, a schema for scenario files, and
+//    support in the shrinker.
 
 import { Prng } from "../../../base/index.ts";
 import type { MembershipChange } from "../../../raft/index.ts";
