@@ -1,5 +1,6 @@
 // Performs the write-ahead log's disk operations on Node's file system, in one directory, and keeps the files open.
-// Only `list`, `read` and `writeNow` block the event loop.
+// Only `list`, `read` and `writeNow` block the event loop. A member uses `writeNow` while the disk is fast. If such a
+// write hangs, the whole process stops responding, and the other members elect a new leader after the election timeout.
 import {
   closeSync,
   constants,

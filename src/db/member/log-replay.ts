@@ -9,7 +9,7 @@
 // A member saves the commit index before it applies an authentication change (ready-pipeline.ts). Even so, the log may
 // contain such a change beyond the saved commit index, and a client may have seen it acknowledged: by the leader, or by
 // this member while it ran release 0.2.0. Only in that case do calls also wait for a leader, which either commits the
-// entry or truncates it.
+// entry or truncates it. A member that starts on a full disk connects to no peers, so it cannot learn the outcome.
 import type { Clock } from "../../base/index.ts";
 import { isAuthEntry, type ReplicaView } from "../replica/index.ts";
 import { sleep } from "./sleep.ts";

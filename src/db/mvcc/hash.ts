@@ -1,4 +1,7 @@
 // Hashes by which members compare their stores.
+//
+// The periodic comparison uses the store's running checksum, and does not reread the files. Corruption of a file is
+// therefore detected only at the next startup.
 import { concatBytes, crc32c, type Steps } from "../../base/index.ts";
 import { bytesOf, NO_BYTES, textOf } from "./bytes.ts";
 import { continueCompaction, isCompactionHeld } from "./compaction.ts";
@@ -27,6 +30,9 @@ const VISITED_KEYS = 1000;
 /**
  * Computes etcd's HashKV in steps: a CRC-32C over the bucket name and all records up to `revision` (0 means the current
  * revision). A record at or below the compaction revision is included only if it is visible at `revision`.
+ *
+ * At exactly the compaction revision, this hashes the data that remains. etcd instead returns a saved hash of the data
+ * before that compaction, with the previous `compact_revision`, and still does so after a later compaction.
  */
 export function* hashKv(state: StoreState, revision: number, budget: StepBudget): Steps<HashKv | Refused> {
   const { compactRevision } = state;

@@ -1,6 +1,10 @@
 // Recovers a log: the newest intact snapshot, the entries after it, and the hard state. A torn write at the end is
 // truncated, and corruption of synced records is an error. The "synced mark" tells them apart: it is a small file with
 // the sequence number of the last record that is known to be synced.
+//
+// Recovery also fails, and leaves the files unchanged, if the header or the first record of a segment is corrupt, if a
+// segment or the mark is missing, or if the newest snapshot is corrupt and no older one is usable. In a recycled
+// segment, a torn write whose header is missing counts as padding.
 import type { Steps } from "../../base/index.ts";
 import type { Entry, HardState, Snapshot } from "../../raft/index.ts";
 import { isZero } from "./bytes.ts";

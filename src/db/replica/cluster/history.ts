@@ -9,6 +9,9 @@
 //
 // A restore or forcing happens while no leader exists, so it leaves a `Recovery` in the store, which any member that
 // receives the store can complete.
+//
+// The cluster ID, the epoch and the backup's hash are in the identity file instead, because a member needs them before
+// it has a log.
 import type { ByteReader, ByteWriter } from "../../../base/index.ts";
 
 /** Where the data of a history comes from. All fields are undefined after a bootstrap. */
