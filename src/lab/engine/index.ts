@@ -1,5 +1,9 @@
 // The simulation engine, which runs the production client and server code in virtual time. `keelson/testing` and the
 // simulated systems `full` and `join` are built on it. Start reading at run-seed.ts.
+//
+// It does not simulate corruption of a frame's length field, the reset caused by closing a socket with unread data, or
+// full socket buffers, so the transport's queues never reach their limits. A crash never interrupts the creation of a
+// directory or a move between file systems.
 
 export { failOnAssertion } from "./assertions.ts";
 export { restoreBackup, saveBackup } from "./disk/backups.ts";
