@@ -5,6 +5,14 @@
 // Example: voter 3 restarts with an empty disk. It still responds, so it looks healthy, but it may help to elect a
 // leader that lacks committed entries. The leader detects this because 3 had acknowledged entry 100, and now rejects an
 // append with an empty log.
+//
+// A member never detects that its log has diverged, and its extra writes can be lost, in these cases:
+// - It had not yet recorded that the writes were committed, or the leader sends it a snapshot. The leader's data
+//   overwrites the member's data.
+// - The leader's log is longer, and both logs have the same term where the leader compares them. The member serves its
+//   own data until the next corruption check, and is then treated as corrupt. If the member with the newer data is the
+//   leader instead, the others may end up with keys from both histories.
+// - It has also changed its address or been removed, so it never receives the leader's log.
 import type { LogIndex, NodeId, Term } from "./entry.ts";
 import { warn } from "./logger.ts";
 import { isVoter } from "./membership.ts";

@@ -1,5 +1,5 @@
-// Tests the limits of detecting diverged histories ("forks"), as listed in docs/reference/disk-rollback.md. If a limit
-// is lifted, update that page.
+// Tests the limits of detecting diverged histories ("forks"), as listed in src/raft/member-fault.ts. If a limit is
+// lifted, update that list.
 //
 // All volumes are restored. Only the newer member's volume has the key NEWER. The two older members start first, elect
 // a leader, and put the key OLDER.
