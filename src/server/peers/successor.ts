@@ -56,7 +56,9 @@ export async function findSuccessor(
 
 /**
  * Keeps asking until a running member has seen its first leader, and sends it back to its startup if there is a
- * successor. When all machines get their power back together, the old members may be the first to start.
+ * successor. When all machines get their power back together, the old members may be the first to start, and
+ * would then elect a leader before the successor does. So a successor without a leader counts too, unless the startup
+ * has already waited for it in vain.
  */
 export function watchForSuccessor(local: LocalMember, access: Access): Timer {
   let isAsking = false;
@@ -66,7 +68,8 @@ export function watchForSuccessor(local: LocalMember, access: Access): Timer {
     if (isAsking) return;
     isAsking = true;
     const self = { ...local.identity, historyId: replica.historyId };
-    const inquiry = { self, members: membersOf(local), voters: replica.voters(), leaderlessMs: Infinity };
+    const leaderlessMs = local.hasWaitedForSuccessor ? Infinity : 0;
+    const inquiry = { self, members: membersOf(local), voters: replica.voters(), leaderlessMs };
     void findSuccessor(inquiry, access).then((successor) => {
       isAsking = false;
       if (successor !== undefined && replica.leader === undefined) local.listener?.superseded();

@@ -4,6 +4,7 @@ import type { RecordedMembership } from "../../db/replica/index.ts";
 import type { StartConfig } from "../config/start-config.ts";
 import type { MemberIdentity } from "../identity/index.ts";
 import { findSuccessor, SUCCESSOR_POLL_MS, SUPERSEDED, withRelocatedUrls } from "../peers/index.ts";
+import type { Peers } from "../peers/peers.ts";
 import type { WaitingHost } from "./start-host.ts";
 import { WaitReporter } from "./wait-reporter.ts";
 
@@ -19,7 +20,7 @@ interface Restarting {
 export async function awaitNoSuccessor(
   config: StartConfig,
   { identity, recorded }: Restarting,
-  { runtime, access, waits }: WaitingHost,
+  { runtime, access, waits, peers }: WaitingHost & { readonly peers: Peers },
 ): Promise<void> {
   if (config.startDespiteSuccessor === true) return;
   const { clock } = runtime;
@@ -30,6 +31,7 @@ export async function awaitNoSuccessor(
     const successor = await findSuccessor({ ...known, leaderlessMs: clock.now() - ledAtMs }, { ...access, runtime });
     waits.requireUnchanged();
     if (successor === undefined) return;
+    peers.waitedForSuccessor();
     if (successor.hasLeader) ledAtMs = clock.now();
     reporter.waits({ step: SUPERSEDED_STEP, peers: successor.url, message: SUPERSEDED });
   }

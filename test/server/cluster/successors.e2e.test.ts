@@ -65,6 +65,25 @@ describe("the old members after a recovery", { concurrency: 3 }, () => {
     assert.equal(await read(b, "owner"), "old");
   });
 
+  test("wait for a successor that starts after them and has no leader yet, but only once", async () => {
+    await using cluster = await Cluster.start({ product: "keelson", size: 3, flags: FLAGS });
+    const [a, b, c] = membersOfThree(cluster);
+    await stopAll(cluster.members, "kill");
+    a.addFlags("--force-new-cluster");
+    await cluster.startMembers([a]);
+    const d = await cluster.createJoiner("d");
+    await addMember([a], d);
+    await eventually("the successor records its status", () => identityOf(a).includes("isEstablished"));
+    await stopAll([a, d]);
+
+    b.start();
+    await eventually("b runs", async () => /^etcd_server_has_leader 0$/m.test(await fetchText(b, "/metrics")));
+    a.start();
+    await b.logs(WAITS);
+    c.start();
+    await b.ready();
+  });
+
   test("do not wait for a copy that was forced despite a leader, which keeps serving without its flags", async () => {
     await using cluster = await Cluster.start({ product: "keelson", size: 3, flags: FLAGS });
     const [a, b, c] = membersOfThree(cluster);
