@@ -18,7 +18,10 @@ test("--force-new-cluster is rejected if the cluster has a leader, or a quorum w
   assert.equal(living({ memberId: 2n, hasLeader: true }), 1);
   assert.equal(living({ memberId: 2n, hasLeader: true, epoch: 5n }), 1);
   assert.equal(living({ memberId: 2n }, { memberId: 3n }), 2);
-  assert.equal(living({ memberId: 2n }, { memberId: 3n, lacksEntries: true }), 0);
+  const lacking = { memberId: 3n, missingCommit: { index: 9, term: 2 } };
+  assert.equal(living({ memberId: 2n, logEnd: { index: 8, term: 2 } }, lacking), 0);
+  assert.equal(living({ memberId: 2n, logEnd: { index: 9, term: 1 } }, lacking), 0);
+  assert.equal(living({ memberId: 2n, logEnd: { index: 9, term: 2 } }, lacking), 2);
   assert.equal(living({ memberId: 2n }, { memberId: 2n }, { memberId: 1n }), 0);
   assert.equal(living({ memberId: 2n, hasLeader: true, clusterId: 8n }), 0);
 });

@@ -2,6 +2,7 @@
 // rounds, and decides from these reports. A "seed" is a member that is listed in --initial-cluster.
 import type { ClusterMember, MemberAttributes, MemberId } from "../../base/index.ts";
 import type { ClusterEpoch } from "./epoch.ts";
+import type { LogReport } from "./missing-entries.ts";
 import type { Peer } from "./peer.ts";
 
 /** The report of a process with an empty data directory. */
@@ -16,7 +17,7 @@ export interface EmptyReport {
 }
 
 /** The report of a cluster member. */
-export interface IdentifiedReport extends ClusterEpoch {
+export interface IdentifiedReport extends ClusterEpoch, LogReport {
   readonly type: "member";
   readonly memberId?: MemberId | undefined;
   /** The membership as of the peer's applied index. */
@@ -28,8 +29,6 @@ export interface IdentifiedReport extends ClusterEpoch {
   readonly servesJoin: boolean;
   /** Whether the peer is the leader, or is connected to it. */
   readonly hasLeader: boolean;
-  /** Whether the peer knows that it lacks committed entries, as it does after a rollback. */
-  readonly lacksEntries?: boolean | undefined;
   readonly appliedIndex: number;
   /** The members that a CORRUPT alarm names. */
   readonly corrupt?: readonly MemberId[] | undefined;

@@ -140,12 +140,14 @@ test("after five minutes, a member that began again by accident yields only to a
   }
 });
 
+const COMMIT = { index: 9, term: 2 };
+
 test("a recovered member yields to a connected majority, in which only voters that can elect count", () => {
   for (const self of [RESTORED, FORCED]) {
     assert.equal(decide(self, ELECTOR, ELECTOR), "not-serving");
     assert.equal(decide(self, ELECTOR), undefined, "the other voter is waiting, or has diverged");
     for (const other of [
-      { lacksEntries: true },
+      { missingCommit: COMMIT },
       { quorum: undefined },
       { runningVoters: 1 },
       { historyId: 7n },
@@ -153,16 +155,17 @@ test("a recovered member yields to a connected majority, in which only voters th
       { memberId: 20n },
     ])
       assert.equal(decide(self, ELECTOR, { ...ELECTOR, ...other }), undefined);
+    assert.equal(decide(self, { ...ELECTOR, logEnd: COMMIT }, { ...ELECTOR, missingCommit: COMMIT }), "not-serving");
     const ofFive = { ...ELECTOR, quorum: 3, runningVoters: 4 };
-    assert.equal(decide(self, ofFive, ofFive, { ...ofFive, lacksEntries: true }), undefined);
-    assert.equal(decide(self, ofFive, ofFive, ofFive, { ...ofFive, lacksEntries: true }), "not-serving");
+    assert.equal(decide(self, ofFive, ofFive, { ...ofFive, missingCommit: COMMIT }), undefined);
+    assert.equal(decide(self, ofFive, ofFive, ofFive, { ...ofFive, missingCommit: COMMIT }), "not-serving");
   }
 });
 
 test("a leader that only a rolled-back voter keeps in office stops no recovered member", () => {
-  const led = { ...ELECTOR, hasLeader: true };
-  assert.equal(decide(FORCED, led, { ...led, lacksEntries: true }), undefined);
-  assert.equal(decide(FORCED, { ...led, lacksEntries: true }, led), undefined);
+  const led = { ...ELECTOR, hasLeader: true, logEnd: COMMIT };
+  assert.equal(decide(FORCED, led, { ...led, missingCommit: COMMIT }), undefined);
+  assert.equal(decide(FORCED, { ...led, missingCommit: COMMIT }, led), undefined);
 });
 
 test("an established member, a deliberate copy and a cluster with several voters keep serving", () => {

@@ -25,6 +25,7 @@
 import type { MemberId } from "../../base/index.ts";
 import { areOtherHistories } from "../replica/index.ts";
 import { type ClusterEpoch, isSameEpoch, peerClusterId } from "./epoch.ts";
+import { canSupport, type LogReport } from "./missing-entries.ts";
 
 /** How long a sole voter must serve without yielding before its clients may be relying on its data. */
 export const ESTABLISHED_MS = 5 * 60_000;
@@ -43,8 +44,8 @@ interface Lineage extends ClusterEpoch {
   readonly restoredFrom?: bigint | undefined;
 }
 
-/** What a running member tells a silent peer about its cluster. Release 0.8.0 leaves out the last four fields. */
-export interface ClusterClaim extends Lineage {
+/** What a running member tells a silent peer about its cluster. Release 0.8.0 leaves out the last three fields. */
+export interface ClusterClaim extends Lineage, LogReport {
   /** The sender. */
   readonly memberId: MemberId;
   readonly isSoleVoter: boolean;
@@ -60,8 +61,6 @@ export interface ClusterClaim extends Lineage {
   readonly runningVoters?: number | undefined;
   /** The number of voters that form a majority. Undefined if the sender has no vote. */
   readonly quorum?: number | undefined;
-  /** Whether the sender is a voter that knows that it lacks committed entries, as it does after a rollback. */
-  readonly lacksEntries?: boolean | undefined;
   readonly isEstablished?: boolean | undefined;
 }
 
@@ -219,10 +218,9 @@ function isClusterAlive(claim: ClusterClaim, recent: readonly ClusterClaim[]): b
   const isPeer = (other: ClusterClaim): boolean =>
     other.memberId !== claim.memberId && isSameEpoch(other, claim) && !hasOtherHistory(other, claim);
   const claims = [claim, ...recent.filter(isPeer)];
-  if (claim.hasLeader && !claims.some(({ lacksEntries }) => lacksEntries)) return true;
-  const electors = claims.filter(
-    ({ quorum, runningVoters = 0, lacksEntries }) => quorum !== undefined && runningVoters >= quorum && !lacksEntries,
-  );
+  if (claim.hasLeader && !claims.some(({ missingCommit }) => missingCommit)) return true;
+  const connected = claims.filter(({ quorum, runningVoters = 0 }) => quorum !== undefined && runningVoters >= quorum);
+  const electors = connected.filter((voter) => canSupport(voter, connected));
   return electors.some(({ quorum = 0 }) => electors.length >= quorum);
 }
 

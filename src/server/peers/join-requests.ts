@@ -6,7 +6,7 @@ import { peerAddressOf } from "../../db/adapters/peers/index.ts";
 import type { Announcement, JoinOutcome, JoinRequest, Peer } from "../../db/join/index.ts";
 import { backupHash } from "../identity/index.ts";
 import { type PeerAccess, requestPeer } from "./peer-request.ts";
-import { decimalId, memberList, parseJson, toWireJson } from "./remote-cluster.ts";
+import { decimalId, logReport, memberList, parseJson, toWireJson } from "./remote-cluster.ts";
 
 export const JOIN_PATH = "/join";
 export const ANNOUNCE_PATH = "/announce";
@@ -45,7 +45,7 @@ const claimSchema = z.object({
   recipientId: decimalId.optional(),
   runningVoters: z.int().optional(),
   quorum: z.int().positive().optional(),
-  lacksEntries: z.boolean().optional(),
+  ...logReport,
   isEstablished: z.boolean().optional(),
 });
 const announcementSchema = peerSchema.extend({

@@ -56,7 +56,7 @@ function startupReport(phase: StartupPhase): RemoteMember | undefined {
   return phase.isBlank ? { clusterId, memberId, backup, isBlank: true, members } : undefined;
 }
 
-function runningReport(self: LocalMember, { replica, lacksEntries }: PeerListener): RemoteMember {
+function runningReport(self: LocalMember, { replica, logReport }: PeerListener): RemoteMember {
   const { identity } = self;
   const { clusterId, memberId, backup } = identity;
   const members = withRelocatedUrls(replica.members(), identity);
@@ -75,7 +75,7 @@ function runningReport(self: LocalMember, { replica, lacksEntries }: PeerListene
     servesJoin: self.isAuto,
     hasLeader: hasCurrentLeader(self),
     runningVoters: replica.voters().filter(self.isConnected).length,
-    lacksEntries: lacksEntries(),
+    ...logReport(),
     appliedIndex: replica.appliedIndex,
     tokens: tokensOf(self),
   };

@@ -1,7 +1,7 @@
 // GET /members on the peer port: a member's report about its cluster. Another member needs it before it can join.
 import * as z from "zod";
 import { peerAddressOf } from "../../db/adapters/peers/index.ts";
-import type { MovedReport, PeerReport } from "../../db/join/index.ts";
+import type { LogReport, MovedReport, PeerReport } from "../../db/join/index.ts";
 import type { ClusterMember, StateHash } from "../../db/replica/index.ts";
 import { backupHash, type ClusterOrigin } from "../identity/index.ts";
 import { type PeerAccess, requestPeer } from "./peer-request.ts";
@@ -10,7 +10,7 @@ import { type PeerAccess, requestPeer } from "./peer-request.ts";
 export const MEMBERS_PATH = "/members";
 
 /** A member's report about itself and its cluster. */
-export interface RemoteMember extends ClusterOrigin {
+export interface RemoteMember extends ClusterOrigin, LogReport {
   readonly clusterId: bigint;
   readonly members: readonly ClusterMember[];
   /** Absent if `moved` is present. */
@@ -27,7 +27,6 @@ export interface RemoteMember extends ClusterOrigin {
   readonly hasLeader?: boolean | undefined;
   /** The number of voters that the member is connected to. Release 0.8.0 compares two clusters by it. */
   readonly runningVoters?: number | undefined;
-  readonly lacksEntries?: boolean | undefined;
   readonly appliedIndex?: number | undefined;
   readonly tokens?: readonly string[] | undefined;
   readonly corrupt?: readonly bigint[] | undefined;
@@ -52,6 +51,8 @@ export const memberList = z.array(
     isLearner: z.boolean(),
   }),
 );
+const logPosition = z.object({ index: z.int(), term: z.int() }).optional();
+export const logReport = { logEnd: logPosition, missingCommit: logPosition };
 const mover = z.object({ id: decimalId, moveId: decimalId, from: z.array(z.string()), to: z.array(z.string()) });
 const schema = z.object({
   clusterId: decimalId,
@@ -72,7 +73,7 @@ const schema = z.object({
   isLeader: z.boolean().optional(),
   servesJoin: z.boolean().optional(),
   hasLeader: z.boolean().optional(),
-  lacksEntries: z.boolean().optional(),
+  ...logReport,
   appliedIndex: z.int().optional(),
   tokens: z.array(z.string()).optional(),
   moved: z

@@ -136,6 +136,21 @@ episode(
 );
 
 episode(
+  "forcing is rejected if a voter that lacks entries can elect a peer that has them",
+  function* (stage) {
+    const [leader, lacking, forced] = leaderFirst(stage);
+    const startForced = yield* detectRollback(stage, lacking, forced);
+    for (const start of [leader, lacking].map((machine) => stop(stage, machine))) start();
+    yield* wait(stage, 2000);
+    forced.operatorError = { type: "force", despiteLeader: false };
+    startForced();
+    yield* checkThroughout(stage, 5000, () => assert.ok(!forced.directory.isSplit));
+    assert.ok(stage.haveRefused.has(forced));
+  },
+  MANUAL,
+);
+
+episode(
   "a leader that cannot commit without its rolled-back follower does not stop a restored member",
   function* (stage) {
     const [leader, rolledBack, restored] = leaderFirst(stage);
