@@ -29,8 +29,8 @@ interface SaveOptions {
   /** A path that marks a backup as unconfirmed. If given, such a backup is saved there instead of at `file`. */
   readonly unconfirmedFile?: string | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Called with the backup's size before the first write, unless the backup is known to be unconfirmed. */
-  readonly reserve?: ((bytes: number) => void) | undefined;
+  /** Called with the backup's size before the first write. */
+  readonly reserve?: ((backup: { bytes: number; isUnconfirmed: boolean }) => void) | undefined;
   readonly progress?: (doneBytes: number, totalBytes: number) => void;
 }
 
@@ -76,7 +76,7 @@ export async function saveBackupFile(
     for await (const { blob, remainingBytes } of chunks) {
       if (output.bytes === 0) {
         const totalBytes = blob.length + Number(remainingBytes);
-        if (readDoubt === undefined) reserve?.(totalBytes);
+        reserve?.({ bytes: totalBytes, isUnconfirmed: readDoubt !== undefined });
         output.expectSize(totalBytes);
       }
       await output.write(blob);

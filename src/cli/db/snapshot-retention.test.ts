@@ -43,5 +43,8 @@ test("--make-room deletes the oldest snapshots first, and only if that frees eno
 test("--make-room keeps the highest revision of a history, so an unconfirmed snapshot cannot block later saves", () => {
   assert.deepEqual(positionsOf(selectToFreeSpace(seriesOf("1@5?", "1@9"), 10)), [0]);
   assert.deepEqual(positionsOf(selectToFreeSpace(seriesOf("1@12?", "1@9", "1@5"), 20)), [2, 1]);
+  const unconfirmed = { isUnconfirmed: true };
+  assert.deepEqual(positionsOf(selectToFreeSpace(seriesOf("1@12?", "1@9", "1@5"), 10, unconfirmed)), [2]);
+  assert.equal(selectToFreeSpace(seriesOf("1@12?", "1@9", "1@5"), 20, unconfirmed), undefined);
   assert.equal(selectToFreeSpace(seriesOf("2@12?", "1@9"), 10), undefined);
 });
