@@ -74,6 +74,16 @@ test("a restored cluster with a root password holds a read until it has begun, a
   // The chart's Job passes the same Secret in a variable, including its line break.
   const users = fileWith("users: { root: { passwordEnv: ETCDCTL_PASSWORD, roles: [root] } }");
   const env = { ETCDCTL_USER: "root", ETCDCTL_PASSWORD: "pw\n" };
+  const check = [
+    "member",
+    "trim",
+    "65536",
+    "--check",
+    "--peer-url=http://127.0.0.1:{n}",
+    `--endpoints=${cluster.endpoints}`,
+  ];
+  const checked = await runKeelson(check, { env });
+  assert.match(checked.stdout, /No voting member has to stop/, checked.stderr);
   for (const output of [/Password of root updated/, /^$/]) {
     const applied = await runKeelson(["auth", "apply", users, `--endpoints=${cluster.endpoints}`], { env });
     assert.equal(applied.status, 0, applied.stderr);

@@ -13,6 +13,7 @@ import {
 } from "../../../protocol/etcd/proto/index.ts";
 import { continueWhenOutputIsClosed } from "../../closed-output.ts";
 import { ConfigError, integer } from "../../flags.ts";
+import { acceptedPassword } from "../apply-users.ts";
 import { callEachEndpoint } from "../each-endpoint.ts";
 import { memberRemovedRendering } from "../output/member-renderings.ts";
 import { isTransient, RetryableFailure, retryTransient } from "../retry-transient.ts";
@@ -95,7 +96,9 @@ export function trimCommand(): Command {
       const hosts = { pattern: flags.peerUrl, count };
       const restarts = flags.rollout?.from !== flags.rollout?.to;
       continueWhenOutputIsClosed();
-      await inSession(flags, (session) =>
+      // The chart runs the check before `auth apply`. It must also run without a quorum, which a login needs.
+      const password = await acceptedPassword(flags).catch(() => flags.password);
+      await inSession({ ...flags, ...(password !== undefined && { password }) }, (session) =>
         flags.check ? checkQuorum(session, hosts, { restarts }) : retryTransient(session, () => trim(session, hosts)),
       );
     });
