@@ -6,7 +6,7 @@ import { KeysDialog } from "../shared/keys-dialog.tsx";
 import { TopBar } from "../shared/top-bar.tsx";
 import { PhraseText } from "../shared/words.tsx";
 import { BreakPanel } from "./bugs/break-panel.tsx";
-import { demonstrationOf } from "./bugs/demonstrations.ts";
+import { comparedBugOf } from "./bugs/demonstrations.ts";
 import { plantedBugNamed } from "./bugs/planted-bugs.ts";
 import { planFromScenario, readCommandFor, save, saveCommandFor } from "./files.ts";
 import { LessonRun } from "./lessons/index.ts";
@@ -59,11 +59,11 @@ export function App(): JSX.Element {
   const { members } = moment;
   const size = members.length || plan.size;
   const { headline, badge, broken: brokenRuleStory, harms: anomalies } = useNarration(playground, moment);
-  // Open the "Break it" panel when a link points to one of its demonstrations.
-  const demonstration = demonstrationOf(plan);
+  // Open the "Break it" panel when a link points to one of its runs.
+  const comparedBug = comparedBugOf(plan);
   useEffect(() => {
-    if (demonstration !== undefined) setPanel("break");
-  }, [demonstration]);
+    if (comparedBug !== undefined) setPanel("break");
+  }, [comparedBug]);
   const isUntouched = panel === undefined && plan.acts.length === 0 && plan.opened === undefined;
   const injectedBug = plantedBugNamed(plan.bug);
   const detail = headline?.detail;
@@ -113,11 +113,21 @@ export function App(): JSX.Element {
         <CopyButton link={link} updateLink={updateLink} />
       </TopBar>
       <main data-lesson={lesson?.phase}>
-        {injectedBug !== undefined && (
-          <p class="injected-bug">
-            <strong>Injected bug:</strong> {injectedBug.title}
-          </p>
-        )}
+        <div class="alarm">
+          {injectedBug !== undefined && (
+            <p>
+              <strong>Injected bug:</strong> {injectedBug.title}
+            </p>
+          )}
+          {brokenRuleStory !== undefined && (
+            <p>
+              <strong>
+                <PhraseText phrase={brokenRuleStory.title} />.
+              </strong>{" "}
+              <PhraseText phrase={brokenRuleStory.detail ?? []} />
+            </p>
+          )}
+        </div>
         {lesson !== undefined ? (
           <LessonHeadline run={lesson} notice={notice} />
         ) : (

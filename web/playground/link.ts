@@ -35,7 +35,7 @@ export async function formatLink({ plan, at, progress }: LinkTarget, version: st
   // The lesson name identifies an unmodified run, so the link needs no seed, actions or version.
   if (progress !== undefined && planKey(plan) === planKey(progress.lesson.plan))
     return `#${[...inLesson, moment].join("&")}`;
-  const { seed, size, acts, hasWriter, opened, bug } = plan;
+  const { seed, size, acts, hasWriter, opened, bug, disabledBug } = plan;
   const actionsText = acts.map(formatAction).join(",");
   const isReadable = opened === undefined && actionsText.length <= READABLE_MAX;
   const fields = [
@@ -44,6 +44,7 @@ export async function formatLink({ plan, at, progress }: LinkTarget, version: st
     ...(size === DEFAULT_PLAN.size || opened !== undefined ? [] : [`members=${size}`]),
     ...(hasWriter === true ? ["writer=1"] : []),
     ...(bug === undefined ? [] : [`bug=${encodeURIComponent(bug)}`]),
+    ...(disabledBug === undefined ? [] : [`without=${disabledBug}`]),
     moment,
     ...(isReadable && actionsText !== "" ? [`do=${actionsText}`] : []),
     ...(isReadable ? [] : [`z=${await compressed(JSON.stringify({ done: actionsText, opened }))}`]),
@@ -74,6 +75,7 @@ export async function readLink(hash: string): Promise<ParsedLink> {
   const at = Number.isFinite(time) && time > 0 ? time : 0;
   const requestedSize = SIZES.find((known) => `${known}` === fields.get("members")) ?? DEFAULT_PLAN.size;
   const bug = plantedBugNamed(fields.get("bug"))?.name;
+  const disabledBug = plantedBugNamed(fields.get("without"))?.name;
   const progress = parseProgress(fields);
   const isLessonRun = progress !== undefined && !RUN_FIELDS.some((field) => fields.has(field));
   const plan: Plan = isLessonRun
@@ -82,18 +84,20 @@ export async function readLink(hash: string): Promise<ParsedLink> {
         seed: decoded(fields.get("seed") ?? DEFAULT_PLAN.seed),
         size: opened?.settings.voters.length ?? requestedSize,
         acts: actions.flatMap(({ act }) => act ?? []),
-        ...((fields.size === 0 || fields.has("writer")) && { hasWriter: true }),
+        ...((fields.size === 0 || fields.get("writer") === "1") && { hasWriter: true }),
         ...(opened && { opened }),
         ...(bug && { bug }),
+        ...(disabledBug && { disabledBug }),
       };
   // A part that is not listed here had no influence on the result.
   const used = [
     ...["seed", "v"].map((name) => `${name}=${fields.get(name)}`),
     `members=${plan.size}`,
-    "writer=1",
+    `writer=${plan.hasWriter === true ? 1 : 0}`,
     `do=${done}`,
     ...(time === at ? [`at=${fields.get("at")}`] : []),
     ...(bug === undefined ? [] : [`bug=${bug}`]),
+    ...(disabledBug === undefined ? [] : [`without=${disabledBug}`]),
     ...(packed === undefined ? [] : [`z=${fields.get("z")}`]),
     ...(progress === undefined ? [] : progressFields(progress)),
   ];

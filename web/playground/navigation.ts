@@ -1,6 +1,7 @@
 // Finds the points in a run that the step and seek controls jump to.
 import type { Recording } from "../../src/lab/explain/index.ts";
 import type { TraceEvent } from "../../src/lab/trace/index.ts";
+import { findAnomalies } from "./bugs/anomalies.ts";
 
 export type SeekTarget = "election" | "commit" | "violation";
 
@@ -20,14 +21,23 @@ export function stepFrom(
   });
 }
 
-/** Returns the time of the next or previous election win, commit or invariant violation. */
+/**
+ * Returns the time of the next or previous election win, commit or violation. A trace records only the first broken
+ * rule, so the anomalies that follow count as violations too, and the search wraps around after the last one.
+ */
 export function findSeekTime(
   recording: Recording,
   { goal, ...from }: SearchStart & { readonly goal: SeekTarget },
 ): number | undefined {
+  if (goal === "violation") {
+    const [first] = recording.violations;
+    if (first === undefined) return undefined;
+    const events = [first, ...findAnomalies(recording)].map(({ event }) => event);
+    const found = findNearestTime(recording, from, (number) => events.includes(number));
+    return found ?? (from.direction === 1 ? first.violation.at : undefined);
+  }
   return findNearestTime(recording, from, (number) => {
     const event = recording.event(number);
-    if (goal === "violation") return event.type === "violation";
     if (event.type !== "state") return false;
     return goal === "election" ? event.role === "leader" : recording.entries.committedBy(number).length > 0;
   });

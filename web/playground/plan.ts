@@ -14,6 +14,8 @@ export interface Plan {
   readonly opened?: Scenario;
   /** The name of the injected bug. See planted-bugs.ts. */
   readonly bug?: string;
+  /** The bug that the visitor has switched off, and can switch on again. It has no effect on the run. */
+  readonly disabledBug?: string;
 }
 
 export const SIZES = [3, 4, 5, 6, 7] as const;
@@ -25,6 +27,8 @@ const CLIENTS = 5;
 /** The background writer's values and schedule. Times are virtual ms. */
 const VALUES = ["fig", "kiwi", "plum", "lime", "pear", "date"];
 const WRITES = { from: 900, every: 450, until: 60_000 };
+/** The background writer uses k0 and k1. The keys that the page suggests to the visitor come after them. */
+export const WRITER_KEY_COUNT = 2;
 
 /** All members of the run, the initial ones first. */
 export function membersOf({ size, acts, opened }: Plan): readonly string[] {
@@ -70,7 +74,7 @@ export function planKey({ seed, size, acts, hasWriter, opened, bug }: Plan): str
 function backgroundWrites(members: readonly string[]): readonly Decision[] {
   const count = Math.floor((WRITES.until - WRITES.from) / WRITES.every);
   return Array.from({ length: count }, (_, index): Decision => {
-    const request = { kind: "put", key: index % 2, value: VALUES[index % VALUES.length] ?? "fig" } as const;
+    const request = { kind: "put", key: index % WRITER_KEY_COUNT, value: VALUES[index % VALUES.length] ?? "fig" } as const;
     const node = members[index % members.length] ?? "a1";
     return { type: "operation", at: WRITES.from + index * WRITES.every, client: `c${CLIENTS + 1}`, node, request };
   });

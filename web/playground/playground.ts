@@ -227,7 +227,7 @@ export class Playground {
       if (isReady) this.#pendingRun = undefined;
     }
     if (run === this.#displayedRun && this.#pendingRun === undefined) this.#announceRejections();
-    if (run === this.#displayedRun) this.#continueSeek();
+    this.#continueSeek();
     this.#onChange();
   }
 
@@ -270,16 +270,15 @@ export class Playground {
   /** Moves to the next or previous election, commit or broken rule. The next one may have to be simulated first. */
   seek(goal: SeekTarget, direction: 1 | -1): void {
     this.isPlaying = false;
-    const found = findSeekTime(this.recording, { at: this.at, direction, goal });
-    if (found !== undefined) this.goTo(found);
-    else if (direction === -1) this.showNotice(`No ${goal} before this moment.`);
-    else if (Number.isFinite(this.#horizonMs)) this.goTo(this.#horizonMs);
-    else if (this.violation !== undefined) this.showNotice(`No ${goal} after this moment.`);
-    else {
+    if (direction === 1) {
       this.#pendingSeek = { goal, limitMs: this.at + SEARCH_MS };
-      this.#simulateUntil(this.reachedMs + SEARCH_STEP_MS);
+      this.#continueSeek();
       this.#onChange();
+      return;
     }
+    const found = findSeekTime(this.recording, { at: this.at, direction, goal });
+    if (found === undefined) this.showNotice(`No ${goal} before this moment.`);
+    else this.goTo(found);
   }
 
   /** Gives a lesson control of playback and starts playing. Passing undefined ends the lesson and pauses. */
@@ -341,13 +340,15 @@ export class Playground {
   }
 
   #continueSeek(): void {
-    if (this.#pendingSeek === undefined) return;
+    if (this.#pendingSeek === undefined || this.#pendingRun !== undefined) return;
     const { goal, limitMs } = this.#pendingSeek;
     const found = findSeekTime(this.recording, { at: this.at, direction: 1, goal });
     if (found !== undefined) this.goTo(found);
+    else if (Number.isFinite(this.#horizonMs)) this.goTo(this.#horizonMs);
     else if (this.reachedMs >= limitMs || this.violation !== undefined) {
       this.#pendingSeek = undefined;
-      this.notice = `No ${goal} in the next ${SEARCH_MS / 1000} s. Try a write or a fault.`;
+      const span = this.violation === undefined ? `in the next ${SEARCH_MS / 1000} s` : "before the run ends";
+      this.notice = `No ${goal} ${span}.`;
     } else this.#simulateUntil(this.reachedMs + SEARCH_STEP_MS);
   }
 }

@@ -2,7 +2,7 @@
 import type { Recording } from "../../src/lab/explain/index.ts";
 import type { Rejection, RejectionReason, RuleViolation } from "../../src/lab/simulator/index.ts";
 import { type Plan, scenarioFor } from "./plan.ts";
-import { describeAction, hasDecision, inTimeOrder, type UserAction } from "./user-actions.ts";
+import { describeAction, hasDecision, inTimeOrder, isAboutSameMessage, type UserAction } from "./user-actions.ts";
 
 export interface RejectedAction {
   readonly act: UserAction;
@@ -49,6 +49,8 @@ export function rejectedActions(run: SimulatedRun, rejections: readonly Rejectio
     if (violation !== undefined && act.at > violation.at)
       return [{ act, text: noEffect(act, "the run had already ended at a broken rule") }];
     if (decided.includes(act)) {
+      if (decided.slice(decided.indexOf(act) + 1).some((later) => isAboutSameMessage(act, later)))
+        return [{ act, text: noEffect(act, "a later action on the same message replaces it") }];
       const rejection = rejections.find(({ decision }) => decision === firstDecision + decided.indexOf(act));
       return rejection === undefined ? [] : [{ act, text: rejectionText(act, rejection.reason) }];
     }

@@ -1,9 +1,10 @@
 // The actions on offer: a few suggestions for the displayed time, and all actions on a member, a link or a message.
 import type { Recording } from "../../src/lab/explain/index.ts";
+import { WRITER_KEY_COUNT } from "./plan.ts";
 import { wipeRefusalText } from "./rejected-actions.ts";
 import { isCut } from "./stage/links.ts";
 import { candidateOf, isUp, type MessageChip, type Moment } from "./stage/moment.ts";
-import { addedMembers, formatList, isDown, justAfter, type UserAction, type Verb } from "./user-actions.ts";
+import { addedMembers, formatList, isAboutSameMessage, isDown, justAfter, type UserAction, type Verb } from "./user-actions.ts";
 
 /** An action, shown as a button. */
 export interface Suggestion {
@@ -126,7 +127,13 @@ function putOfFreshValue(moment: Moment, acts: readonly UserAction[]): UserActio
   const word = SAMPLE_VALUES[written % SAMPLE_VALUES.length] ?? "";
   const round = Math.floor(written / SAMPLE_VALUES.length);
   const value = round === 0 ? word : `${word}${round + 1}`;
-  return actFactoryAt(moment)("put", memberToAsk(moment), `k${written % 3}`, value);
+  return actFactoryAt(moment)("put", memberToAsk(moment), `k${WRITER_KEY_COUNT + (written % 3)}`, value);
+}
+
+/** The key and value that the visitor wrote last. */
+function lastWrite(acts: readonly UserAction[]): { readonly key: string; readonly value: string | undefined } {
+  const args = acts.findLast(({ verb }) => verb === "put" || verb === "swap")?.args;
+  return { key: args?.[1] ?? "k0", value: args?.at(-1) };
 }
 
 /** All actions on a member. */
@@ -165,7 +172,8 @@ export function memberActions(member: string, moment: Moment, acts: readonly Use
     suggestions.push({ label: "Ask for votes", acts: [act("campaign", member)] });
     if (leader !== undefined) suggestions.push({ label: "Make it the leader", acts: [act("lead", leader, member)] });
   }
-  suggestions.push({ label: "Read k0", acts: [act("get", member, "k0")] });
+  const { key } = lastWrite(acts);
+  suggestions.push({ label: `Read ${key}`, acts: [act("get", member, key)] });
   if (isBareCore(moment)) return suggestions;
   suggestions.push({ label: "Watch", acts: [act("watch", member)] });
   if (view.replicas[contact]?.membership?.learners?.includes(member) === true) {
@@ -193,11 +201,17 @@ export function linkActions(
 }
 
 /** All actions on a message in flight. */
-export function messageActions(moment: Moment, recording: Recording, chip: MessageChip): readonly Suggestion[] {
+export function messageActions(
+  chip: MessageChip,
+  { moment, recording, acts }: { readonly moment: Moment; readonly recording: Recording; readonly acts: readonly UserAction[] },
+): readonly Suggestion[] {
   const drop = suggestDrop(moment, recording, chip);
   const [dropAction] = drop.acts;
-  if (dropAction === undefined) return [];
-  const delayAction: UserAction = { ...dropAction, verb: "delay", args: [...dropAction.args, `${DELAY_MS}`] };
+  if (dropAction === undefined || chip.isLost) return [];
+  // The argument of a delay is the message's whole time in flight.
+  const earlier = acts.findLast((act) => isAboutSameMessage(act, dropAction));
+  const flightMs = Math.round(Number(earlier?.args[1] ?? chip.flightMs)) + DELAY_MS;
+  const delayAction: UserAction = { ...dropAction, verb: "delay", args: [...dropAction.args, `${flightMs}`] };
   return [drop, { label: `Delay it by ${DELAY_MS} ms`, acts: [delayAction] }];
 }
 
@@ -206,15 +220,13 @@ export function clusterActions(moment: Moment, acts: readonly UserAction[]): rea
   const { leader } = moment;
   const act = actFactoryAt(moment);
   const contact = memberToAsk(moment);
-  const puts = acts.filter(({ verb }) => verb === "put" || verb === "swap");
-  const last = puts.at(-1);
-  const [key = "k0", value = ""] = last === undefined ? [] : [last.args[1], last.args.at(-1)];
+  const { key, value } = lastWrite(acts);
   const lease = 1 + Math.max(0, ...acts.flatMap(({ verb, args }) => (verb === "lease" ? [Number(args[1])] : [])));
   const added = nextName(moment);
   const next = putOfFreshValue(moment, acts).args.at(-1) ?? "";
   const basicActions = [
     { label: `Read ${key}`, acts: [act("get", contact, key)] },
-    ...(last === undefined
+    ...(value === undefined
       ? []
       : [{ label: `Swap ${key}: ${value} → ${next}`, acts: [act("swap", contact, key, value, next)] }]),
     ...(moment.view.partition === undefined ? [] : [{ label: "Heal the network", acts: [act("heal", "all")] }]),
@@ -248,7 +260,7 @@ function suggestDrop(moment: Moment, recording: Recording, { id, from, to, text 
     const event = recording.event(number);
     if (event.type === "send" && event.from === from && event.to === to) n++;
   }
-  const what = text === "yes" || text === "no" ? `the vote of ${from}` : `the message to ${to}`;
+  const what = text === "yes" || text === "no" ? `the response of ${from}` : `the message to ${to}`;
   const { at } = recording.event(Math.max(1, sent));
   // The act is dated at the send, because the run diverges from there.
   return { label: `Drop ${what}`, acts: [{ verb: "drop", args: [`${from}>${to}*${n}`], at: Math.min(at, moment.at) }] };

@@ -271,13 +271,18 @@ export function isDown(acts: readonly UserAction[], member: string): boolean {
 
 /**
  * Adds an act. A restart replaces the later restart that ended the same crash, which would otherwise take the running
- * member down again.
+ * member down again. A drop or delay replaces the earlier ones of the same message.
  */
 export function withAction(acts: readonly UserAction[], added: UserAction): readonly UserAction[] {
-  const all = inTimeOrder([...acts, added]);
+  const all = inTimeOrder([...acts.filter((act) => !isAboutSameMessage(act, added)), added]);
   if (added.verb !== "restart" || hasDecision(added, all)) return all;
   const [next] = crashesAndRestarts(all.slice(all.indexOf(added) + 1), added.args[0] ?? "");
   return next?.verb === "restart" ? all.filter((act) => act !== next) : all;
+}
+
+/** Whether both acts drop or delay the same message. The simulator carries out only the last such act. */
+export function isAboutSameMessage(one: UserAction, other: UserAction): boolean {
+  return MESSAGE.test(one.args[0] ?? "") && one.args[0] === other.args[0];
 }
 
 function crashesAndRestarts(acts: readonly UserAction[], member: string): readonly UserAction[] {

@@ -3,8 +3,10 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { relativeTime } from "../panels/relative-time.ts";
+import type { Plan } from "../plan.ts";
 import type { Playground } from "../playground.ts";
 import {
+  comparedBugOf,
   type Demonstration,
   demonstrationOf,
   demonstrations,
@@ -21,22 +23,11 @@ interface PanelProps {
 
 export function BreakPanel({ playground, close }: PanelProps): JSX.Element {
   const { plan } = playground;
-  const scripted = demonstrationOf(plan);
-  const [chosen, choose] = useState(scripted?.bug ?? plan.bug);
-  const shown = demonstrations.find(({ bug, plan: own }) => {
-    return bug === chosen && (plan.bug === bug || plan.opened === own.opened || scripted?.bug === bug);
-  });
-  if (shown !== undefined) {
-    return (
-      <Run
-        playground={playground}
-        close={close}
-        shown={shown}
-        isScripted={scripted === shown}
-        back={() => choose(undefined)}
-      />
-    );
-  }
+  const [isListing, setListing] = useState(false);
+  const compared = comparedBugOf(plan);
+  const shown = demonstrations.find(({ bug }) => bug === compared);
+  if (shown !== undefined && !isListing)
+    return <Run playground={playground} close={close} shown={shown} back={() => setListing(true)} />;
   return (
     <section class="break" aria-label="Break it">
       <h2>Break it</h2>
@@ -48,7 +39,7 @@ export function BreakPanel({ playground, close }: PanelProps): JSX.Element {
             type="button"
             class="button"
             onClick={() => {
-              choose(each.bug);
+              setListing(false);
               play(playground, each, { hasBug: true });
             }}
           >
@@ -64,26 +55,22 @@ export function BreakPanel({ playground, close }: PanelProps): JSX.Element {
   );
 }
 
-/** Shows one demonstration. `isScripted` is true while the run is unmodified, so that its captions still apply. */
+/** Shows one demonstration. */
 function Run({
   playground,
   close,
   shown,
-  isScripted,
   back,
-}: PanelProps & {
-  readonly shown: Demonstration;
-  readonly isScripted: boolean;
-  readonly back: () => void;
-}): JSX.Element {
-  const { bug, ...planWithoutBug } = playground.plan;
-  const hasBug = bug !== undefined;
+}: PanelProps & { readonly shown: Demonstration; readonly back: () => void }): JSX.Element {
+  const hasBug = playground.plan.bug !== undefined;
+  // The captions apply only to the unmodified run.
+  const isScripted = demonstrationOf(playground.plan) === shown;
   const switchTo = (isOn: boolean) => {
     // At the end of one run, the other one is shown at its end, too.
     const isAtEnd = isScripted && playground.at >= lastStepTime(shown, hasBug);
     playground.isPlaying = false;
     playground.open(
-      isOn ? { ...planWithoutBug, bug: shown.bug } : planWithoutBug,
+      withBug(playground.plan, shown.bug, isOn),
       isAtEnd ? lastStepTime(shown, isOn) : playground.at,
     );
   };
@@ -153,13 +140,17 @@ function Steps({
   );
 }
 
+function withBug({ bug, disabledBug, ...plan }: Plan, name: string, isOn: boolean): Plan {
+  return isOn ? { ...plan, bug: name } : { ...plan, disabledBug: name };
+}
+
 /** Plays from the start to the last step. With reduced motion, it jumps there. */
 function play(playground: Playground, demonstration: Demonstration, { hasBug }: { readonly hasBug: boolean }): void {
   const prefersReducedMotion = matchMedia("(prefers-reduced-motion: reduce)").matches;
   const end = lastStepTime(demonstration, hasBug);
   playground.isPlaying = false;
   playground.open(
-    hasBug ? { ...demonstration.plan, bug: demonstration.bug } : demonstration.plan,
+    withBug(demonstration.plan, demonstration.bug, hasBug),
     prefersReducedMotion ? end : 0,
   );
   if (!prefersReducedMotion) playground.playUntil(end);

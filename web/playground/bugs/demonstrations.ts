@@ -121,6 +121,11 @@ export function demonstrationOf(plan: Plan): Demonstration | undefined {
   return demonstrations.find((each) => planKey(each.plan) === key && (bug === undefined || bug === each.bug));
 }
 
+/** The bug that the "Break it" panel switches on and off in this plan. */
+export function comparedBugOf(plan: Plan): string | undefined {
+  return plan.bug ?? plan.disabledBug ?? demonstrationOf(plan)?.bug;
+}
+
 export function stepsOf({ steps, withBug, withoutBug }: Demonstration, hasBug: boolean): readonly Step[] {
   return [...steps, ...(hasBug ? withBug : withoutBug)];
 }

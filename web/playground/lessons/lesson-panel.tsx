@@ -33,7 +33,7 @@ function SkipOrReplay({ run }: LessonProps): JSX.Element | null {
   if (phase === "left" || (phase === "question" && question.story.length === 0)) return null;
   return phase === "story" || phase === "outcome" ? (
     <button type="button" class="button" onClick={() => run.skip()}>
-      Skip<span class="more"> to the {phase === "story" ? "question" : "answer"}</span>
+      Skip<span class="more"> to the {run.progress.answer === undefined ? "question" : "answer"}</span>
     </button>
   ) : (
     <button type="button" class="button plain" onClick={() => run.replay()}>
@@ -127,7 +127,7 @@ function NextStepButtons({ run }: LessonProps): JSX.Element {
   }
   return (
     <>
-      {next !== undefined && (
+      {next === undefined ? <p>That was the last lesson.</p> : (
         <button type="button" class="button main" onClick={() => run.continueWith(next)}>
           Next lesson
         </button>

@@ -70,8 +70,9 @@ export class LessonRun implements Guide {
 
   get phase(): Phase {
     if (this.#hasLeft) return "left";
-    if (this.#progress.answer !== undefined) return this.#isExplained ? "explanation" : "outcome";
-    return this.#playground.at < this.question.at ? "story" : "question";
+    if (this.#isExplained) return "explanation";
+    if (this.#playground.at < this.question.at) return "story";
+    return this.#progress.answer === undefined ? "question" : "outcome";
   }
 
   /** The caption of the displayed moment; undefined before this question's story. */
@@ -132,6 +133,7 @@ export class LessonRun implements Guide {
 
   /** Plays this question's story again, and its outcome if it is answered. */
   replay(): void {
+    this.#isExplained = false;
     this.#playFrom(this.#startMs);
   }
 
@@ -144,7 +146,6 @@ export class LessonRun implements Guide {
   nextQuestion(): void {
     const { lesson, question } = this.#progress;
     this.#progress = { lesson, question: question + 1 };
-    this.#isExplained = false;
     this.replay();
   }
 

@@ -1,6 +1,7 @@
 // The action bar below the stage: a few suggested actions, or all actions on the selection.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { WRITER_KEY_COUNT } from "../plan.ts";
 import type { Playground } from "../playground.ts";
 import type { MessageChip, Moment } from "../stage/moment.ts";
 import {
@@ -25,6 +26,8 @@ export interface ActionBarProps {
 
 export function ActionBar({ playground, moment, chips, selection, clear }: ActionBarProps): JSX.Element {
   const [isOpen, setOpen] = useState(false);
+  // The draft outlives the form, which a selection hides.
+  const [draft, setDraft] = useState(`k${WRITER_KEY_COUNT}=hello`);
   const choice = suggestionsForSelection({ playground, moment, chips, selection });
   const isClusterWide = choice.about === "Try";
   const act = (actions: readonly UserAction[]) => {
@@ -62,7 +65,7 @@ export function ActionBar({ playground, moment, chips, selection, clear }: Actio
       </div>
       {isClusterWide && isOpen && (
         <div class="choices">
-          <WriteForm moment={moment} act={act} />
+          <WriteForm moment={moment} hasWriter={playground.plan.hasWriter === true} text={draft} setText={setDraft} act={act} />
           {clusterActions(moment, playground.plan.acts).map(button)}
         </div>
       )}
@@ -73,15 +76,21 @@ export function ActionBar({ playground, moment, chips, selection, clear }: Actio
 /** A form that writes any key and value through any member. */
 function WriteForm({
   moment,
+  hasWriter,
+  text,
+  setText,
   act,
 }: {
   readonly moment: Moment;
+  readonly hasWriter: boolean;
+  readonly text: string;
+  readonly setText: (text: string) => void;
   readonly act: (actions: readonly UserAction[]) => void;
 }): JSX.Element {
-  const [text, setText] = useState("k0=hello");
   const [, key = "", value = ""] = /^(k\d{1,9})=(.*)$/s.exec(text.trim()) ?? [];
   const at = justAfter(moment.at);
   const putAction = key === "" ? undefined : { verb: "put" as const, args: [memberToAsk(moment), key, value], at };
+  const isWriterKey = hasWriter && key !== "" && Number(key.slice(1)) < WRITER_KEY_COUNT;
   return (
     <form
       class="write"
@@ -91,7 +100,7 @@ function WriteForm({
       }}
     >
       <input
-        aria-label="Key and value, as k0=hello"
+        aria-label="Key and value, as k2=hello"
         value={text}
         maxLength={200}
         spellcheck={false}
@@ -103,7 +112,8 @@ function WriteForm({
         Write
       </button>
       <span id="write-help" class="quiet" role="status">
-        {putAction === undefined && "Keys here are k0, k1, k2 and so on: try k0=alice"}
+        {putAction === undefined && "Keys here are k0, k1, k2 and so on: try k2=alice"}
+        {isWriterKey && `A background client also writes ${key} during the first minute`}
       </span>
     </form>
   );
@@ -127,6 +137,6 @@ function suggestionsForSelection({ playground, moment, chips, selection }: Omit<
     return { about: `${selection.from} – ${selection.to}`, all: linkActions(selection, moment) };
   }
   const chip = selection?.kind === "message" ? chips.find(({ id }) => id === selection.id) : undefined;
-  if (chip !== undefined) return { about: `${chip.from} → ${chip.to}`, all: messageActions(moment, recording, chip) };
+  if (chip !== undefined) return { about: `${chip.from} → ${chip.to}`, all: messageActions(chip, { moment, recording, acts }) };
   return { about: "Try", all: suggestionsFor(moment, { recording, chips, acts }) };
 }

@@ -1,5 +1,4 @@
-// Chooses the headline for the displayed time. A user-visible failure takes precedence over an invariant violation,
-// which takes precedence over ordinary events.
+// Chooses the headline for the displayed time. A user-visible failure takes precedence over ordinary events.
 import { useMemo } from "preact/hooks";
 import { type Headline, headline, type Story, violationStory } from "../../../src/lab/explain/index.ts";
 import { type Anomaly, findAnomalies } from "../bugs/anomalies.ts";
@@ -14,16 +13,13 @@ export interface Narration {
   readonly headline: Headline | undefined;
   /** A label such as "Lost write" or "Rule broken: fresh reads", shown from the first violation onwards. */
   readonly badge: string | undefined;
-  /** The explanation of the violation, while the violation is the headline. */
+  /** The explanation of the first violation, from that violation onwards. */
   readonly broken: Story | undefined;
   /** The user-visible failures up to the displayed time. */
   readonly harms: readonly Anomaly[];
 }
 
-export function useNarration(
-  { recording, plan, violation: fatalViolation }: Playground,
-  { event, at }: Moment,
-): Narration {
+export function useNarration({ recording, plan }: Playground, { event, at }: Moment): Narration {
   const [first] = recording.violations;
   const isBroken = first !== undefined && first.event <= event;
   // Every user-visible failure implies an invariant violation, so skip the search until there is one.
@@ -37,13 +33,10 @@ export function useNarration(
   );
   const anomalies = analysis?.harms.filter((each) => each.event <= event) ?? [];
   const [anomaly] = anomalies;
-  if (anomaly !== undefined) return { headline: anomaly, badge: anomaly.name, broken: undefined, harms: anomalies };
-  const isAtViolation = at === first?.violation.at || (fatalViolation !== undefined && at >= fatalViolation.at);
-  const brokenRuleStory = isAtViolation ? analysis?.story : undefined;
   return {
-    headline: brokenRuleStory ?? (eventHeadline && withDemoCaption(eventHeadline, plan, at)),
-    badge: analysis?.story?.badge,
-    broken: brokenRuleStory,
+    headline: anomaly ?? (eventHeadline && withDemoCaption(eventHeadline, plan, at)),
+    badge: anomaly?.name ?? analysis?.story?.badge,
+    broken: analysis?.story,
     harms: anomalies,
   };
 }

@@ -1,5 +1,6 @@
 // The panel with a run's initial settings, and the buttons that save and open it.
 import type { JSX } from "preact";
+import { useState } from "preact/hooks";
 import { SIZES } from "../plan.ts";
 import type { Playground } from "../playground.ts";
 
@@ -16,7 +17,10 @@ export function RunSettingsPanel({
   readonly files: RunFiles;
 }): JSX.Element {
   const { seed, size } = playground.plan;
+  // Playback renders every frame, which would reset a field whose text is not in the state.
+  const [typedSeed, setTypedSeed] = useState<string>();
   const startRun = (change: { readonly seed?: string; readonly size?: number }) => {
+    setTypedSeed(undefined);
     playground.open({ seed, size, acts: [], hasWriter: true, ...change }, 0);
     playground.isPlaying = true;
   };
@@ -38,9 +42,11 @@ export function RunSettingsPanel({
         <label>
           seed{" "}
           <input
-            value={seed}
+            value={typedSeed ?? seed}
             maxLength={20}
             size={5}
+            onInput={({ currentTarget }) => setTypedSeed(currentTarget.value)}
+            onBlur={() => setTypedSeed(undefined)}
             onChange={({ currentTarget }) => startRun({ seed: currentTarget.value.trim() || "1" })}
           />
         </label>

@@ -49,7 +49,7 @@ export function SidePanel({
   readonly moment: Moment;
   readonly selection: Selection | undefined;
   readonly files: RunFiles;
-  /** The explanation of the invariant violation, while that violation is displayed. */
+  /** The explanation of the invariant violation, from that violation onwards. */
   readonly brokenRuleStory: Story | undefined;
   /** Content for the top of the panel, such as the list of lessons. */
   readonly children?: ComponentChildren;

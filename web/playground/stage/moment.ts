@@ -89,6 +89,8 @@ export interface MessageChip {
   readonly to: string;
   /** The fraction of its path that it has travelled. */
   readonly share: number;
+  /** The time from its sending to its arrival, in virtual ms. */
+  readonly flightMs: number;
   readonly term: number | undefined;
   readonly text: string | undefined;
   /** The shape: a box for "entry", a pill for "vote", and a dot for "dot" and "quiet" (a heartbeat). */
@@ -112,7 +114,7 @@ export function messageChipsAt(recording: Recording, { at, event, view, members 
     // If its arrival isn't simulated yet, assume the usual delay.
     const end = Number.isFinite(endedAt) ? endedAt : sentAt + 20;
     const share = end <= sentAt ? 0 : Math.min(1, (at - sentAt) / (end - sentAt));
-    chips.push({ ...chipAppearance(recording, row, view), id, from, to, share, isLost: false });
+    chips.push({ ...chipAppearance(recording, row, view), id, from, to, share, flightMs: end - sentAt, isLost: false });
   }
   for (let number = event; number >= 1; number--) {
     const dropped = recording.event(number);
@@ -122,7 +124,7 @@ export function messageChipsAt(recording: Recording, { at, event, view, members 
     if (row === undefined || messages.isQuiet.values[row] === 1) continue;
     const { id, from, to } = dropped;
     const share = dropped.reason === "dead" ? 0.93 : LOST_SHARE;
-    chips.push({ ...chipAppearance(recording, row, view), id, from, to, share, isLost: true });
+    chips.push({ ...chipAppearance(recording, row, view), id, from, to, share, flightMs: 0, isLost: true });
   }
   return chips;
 }
