@@ -74,7 +74,11 @@ export function planKey({ seed, size, acts, hasWriter, opened, bug }: Plan): str
 function backgroundWrites(members: readonly string[]): readonly Decision[] {
   const count = Math.floor((WRITES.until - WRITES.from) / WRITES.every);
   return Array.from({ length: count }, (_, index): Decision => {
-    const request = { kind: "put", key: index % WRITER_KEY_COUNT, value: VALUES[index % VALUES.length] ?? "fig" } as const;
+    const request = {
+      kind: "put",
+      key: index % WRITER_KEY_COUNT,
+      value: VALUES[index % VALUES.length] ?? "fig",
+    } as const;
     const node = members[index % members.length] ?? "a1";
     return { type: "operation", at: WRITES.from + index * WRITES.every, client: `c${CLIENTS + 1}`, node, request };
   });

@@ -76,7 +76,8 @@ export function handleShortcut(event: KeyboardEvent, targets: KeyTargets): boole
       return true;
     case "Escape":
       select(undefined);
-      return true;
+      // The browser also uses this key, to close a popover.
+      return false;
     default:
       return false;
   }

@@ -4,7 +4,15 @@ import { WRITER_KEY_COUNT } from "./plan.ts";
 import { wipeRefusalText } from "./rejected-actions.ts";
 import { isCut } from "./stage/links.ts";
 import { candidateOf, isUp, type MessageChip, type Moment } from "./stage/moment.ts";
-import { addedMembers, formatList, isAboutSameMessage, isDown, justAfter, type UserAction, type Verb } from "./user-actions.ts";
+import {
+  addedMembers,
+  formatList,
+  isAboutSameMessage,
+  isDown,
+  justAfter,
+  type UserAction,
+  type Verb,
+} from "./user-actions.ts";
 
 /** An action, shown as a button. */
 export interface Suggestion {
@@ -203,7 +211,11 @@ export function linkActions(
 /** All actions on a message in flight. */
 export function messageActions(
   chip: MessageChip,
-  { moment, recording, acts }: { readonly moment: Moment; readonly recording: Recording; readonly acts: readonly UserAction[] },
+  {
+    moment,
+    recording,
+    acts,
+  }: { readonly moment: Moment; readonly recording: Recording; readonly acts: readonly UserAction[] },
 ): readonly Suggestion[] {
   const drop = suggestDrop(moment, recording, chip);
   const [dropAction] = drop.acts;

@@ -69,10 +69,7 @@ function Run({
     // At the end of one run, the other one is shown at its end, too.
     const isAtEnd = isScripted && playground.at >= lastStepTime(shown, hasBug);
     playground.isPlaying = false;
-    playground.open(
-      withBug(playground.plan, shown.bug, isOn),
-      isAtEnd ? lastStepTime(shown, isOn) : playground.at,
-    );
+    playground.open(withBug(playground.plan, shown.bug, isOn), isAtEnd ? lastStepTime(shown, isOn) : playground.at);
   };
   return (
     <section class="break" aria-label="Break it">
@@ -149,9 +146,6 @@ function play(playground: Playground, demonstration: Demonstration, { hasBug }: 
   const prefersReducedMotion = matchMedia("(prefers-reduced-motion: reduce)").matches;
   const end = lastStepTime(demonstration, hasBug);
   playground.isPlaying = false;
-  playground.open(
-    withBug(demonstration.plan, demonstration.bug, hasBug),
-    prefersReducedMotion ? end : 0,
-  );
+  playground.open(withBug(demonstration.plan, demonstration.bug, hasBug), prefersReducedMotion ? end : 0);
   if (!prefersReducedMotion) playground.playUntil(end);
 }

@@ -15,8 +15,8 @@ export function Welcome({
     <section class="welcome">
       <h2>This is Raft, running live</h2>
       <p>
-        Raft lets {playground.plan.size} servers agree on one log, even when some of them fail. A background client writes k0 and k1. Crash a server or cut a link,
-        or learn Raft step by step.
+        Raft lets {playground.plan.size} servers agree on one log, even when some of them fail. A background client
+        writes k0 and k1. Crash a server or cut a link, or learn Raft step by step.
       </p>
       <button type="button" class="button main" onClick={() => LessonRun.begin(playground, first)}>
         Start lesson 1: {first.title}

@@ -127,7 +127,9 @@ function NextStepButtons({ run }: LessonProps): JSX.Element {
   }
   return (
     <>
-      {next === undefined ? <p>That was the last lesson.</p> : (
+      {next === undefined ? (
+        <p>That was the last lesson.</p>
+      ) : (
         <button type="button" class="button main" onClick={() => run.continueWith(next)}>
           Next lesson
         </button>

@@ -65,7 +65,13 @@ export function ActionBar({ playground, moment, chips, selection, clear }: Actio
       </div>
       {isClusterWide && isOpen && (
         <div class="choices">
-          <WriteForm moment={moment} hasWriter={playground.plan.hasWriter === true} text={draft} setText={setDraft} act={act} />
+          <WriteForm
+            moment={moment}
+            hasWriter={playground.plan.hasWriter === true}
+            text={draft}
+            setText={setDraft}
+            act={act}
+          />
           {clusterActions(moment, playground.plan.acts).map(button)}
         </div>
       )}
@@ -137,6 +143,7 @@ function suggestionsForSelection({ playground, moment, chips, selection }: Omit<
     return { about: `${selection.from} – ${selection.to}`, all: linkActions(selection, moment) };
   }
   const chip = selection?.kind === "message" ? chips.find(({ id }) => id === selection.id) : undefined;
-  if (chip !== undefined) return { about: `${chip.from} → ${chip.to}`, all: messageActions(chip, { moment, recording, acts }) };
+  if (chip !== undefined)
+    return { about: `${chip.from} → ${chip.to}`, all: messageActions(chip, { moment, recording, acts }) };
   return { about: "Try", all: suggestionsFor(moment, { recording, chips, acts }) };
 }

@@ -8,7 +8,8 @@ import { font } from "../../shared/timeline/shapes.ts";
 import { msAt, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
 import { demonstrationOf } from "../bugs/demonstrations.ts";
 import type { Playground } from "../playground.ts";
-import { describeAction, formatAction, type UserAction } from "../user-actions.ts";
+import { rem, useSize } from "../use-size.ts";
+import { describeAction, formatAction, inTimeOrder, type UserAction } from "../user-actions.ts";
 
 /** The width of the members' names, left of the lanes. */
 const NAMES_WIDTH = 92;
@@ -36,17 +37,9 @@ export function TimeAxis({
 }): JSX.Element {
   const { recording, at, axisRange: strip, plan } = playground;
   const canvas = useRef<HTMLCanvasElement>(null);
-  const [width, setWidth] = useState(1000);
+  const [container, { width, zoom }] = useSize<HTMLDivElement>();
   const [palette, setPalette] = useState(readPalette);
   useEffect(() => onThemeChange(() => setPalette(readPalette())), []);
-  useLayoutEffect(() => {
-    const parent = canvas.current?.parentElement;
-    if (parent == null) return undefined;
-    const observer = new ResizeObserver(() => setWidth(parent.clientWidth));
-    observer.observe(parent);
-    setWidth(parent.clientWidth);
-    return () => observer.disconnect();
-  }, []);
   const left = width < 600 ? NAMES_NARROW : NAMES_WIDTH;
   const scale: TimeScale = { ...strip, left, width: width - left - EDGE };
   const lanesHeight = Math.max(LANES_HEIGHT, members.length * LANE_MIN);
@@ -54,7 +47,7 @@ export function TimeAxis({
   useLayoutEffect(() => {
     const context = canvas.current?.getContext("2d");
     if (canvas.current === null || context == null) return;
-    const density = devicePixelRatio;
+    const density = devicePixelRatio * zoom;
     canvas.current.width = width * density;
     canvas.current.height = height * density;
     context.scale(density, density);
@@ -84,15 +77,15 @@ export function TimeAxis({
     paintCursor(context, palette, { scale, ms: at, from: 0, to: TOP + lanesHeight + 2 });
   });
   const seekToPointer = (event: PointerEvent & { readonly currentTarget: HTMLCanvasElement }) => {
-    const x = event.clientX - event.currentTarget.getBoundingClientRect().left;
+    const x = (event.clientX - event.currentTarget.getBoundingClientRect().left) / zoom;
     playground.goTo(Math.max(strip.from, Math.min(strip.to, msAt(scale, x))));
   };
   return (
-    <div class="strip">
+    <div class="strip" ref={container}>
       <Labels playground={playground} scale={scale} />
       <canvas
         ref={canvas}
-        style={{ width: `${width}px`, height: `${height}px` }}
+        style={{ height: rem(height) }}
         role="slider"
         tabIndex={0}
         aria-label="Moment"
@@ -116,7 +109,7 @@ export function TimeAxis({
 function Labels({ playground, scale }: { readonly playground: Playground; readonly scale: TimeScale }): JSX.Element {
   const { plan, at } = playground;
   const to = playground.isFutureHidden ? at : scale.to;
-  const shown = plan.acts.filter((act) => act.at >= scale.from && act.at <= to);
+  const shown = inTimeOrder(plan.acts).filter((act) => act.at >= scale.from && act.at <= to);
   const end = scale.left + scale.width + EDGE;
   // Simultaneous acts are offset, so that each stays visible.
   const labelXs: number[] = [];
@@ -136,7 +129,7 @@ function Labels({ playground, scale }: { readonly playground: Playground; readon
         return (
           <li
             key={formatAction(act)}
-            style={{ left: `${x}px`, "--room": `${Math.max(LABEL_MIN, availableWidth)}px` }}
+            style={{ left: rem(x), "--room": rem(Math.max(LABEL_MIN, availableWidth)) }}
             data-is-short={isShort || undefined}
           >
             <UndoButton act={act} playground={playground} isInFuture={act.at > at} />

@@ -16,7 +16,6 @@ export interface LogColumn {
 /** Entries narrower than this can't be read. Long texts get more room, up to a limit. */
 const ENTRY_WIDTH = 66;
 const ENTRY_WIDTH_MAX = 118;
-const ENTRY_WIDTH_NARROW = 64;
 const CHARACTER_WIDTH = 7.3;
 const ENTRY_PADDING = 14;
 const FOLD_WIDTH = 30;
@@ -36,11 +35,8 @@ export function withoutHousekeeping({ title, detail }: Headline): Headline {
 }
 
 /** The columns that fit into `width` px, from old to new. */
-export function columnsFor(
-  views: readonly TracedReplica[],
-  { width, isNarrow }: { readonly width: number; readonly isNarrow: boolean },
-): readonly LogColumn[] {
-  const all = allColumns(views, { isNarrow });
+export function columnsFor(views: readonly TracedReplica[], width: number): readonly LogColumn[] {
+  const all = allColumns(views);
   const from = all[0]?.from ?? 0;
   const columns: LogColumn[] = [];
   let remainingWidth = width;
@@ -57,17 +53,14 @@ export function columnsFor(
 }
 
 /** Returns the columns for an unlimited width. Consecutive internal entries share one column. */
-function allColumns(
-  views: readonly TracedReplica[],
-  { isNarrow }: { readonly isNarrow: boolean },
-): readonly LogColumn[] {
+function allColumns(views: readonly TracedReplica[]): readonly LogColumn[] {
   const entries = views.flatMap(({ log }) => log?.entries ?? []);
   const widths = new Map<number, number>();
   for (const entry of entries) {
     if (isHousekeeping(entry)) continue;
     const needed = Math.ceil(textOfEntry(entry).length * CHARACTER_WIDTH + ENTRY_PADDING);
     const fitting = Math.min(ENTRY_WIDTH_MAX, Math.max(widths.get(entry.index) ?? ENTRY_WIDTH, needed));
-    widths.set(entry.index, isNarrow ? ENTRY_WIDTH_NARROW : fitting);
+    widths.set(entry.index, fitting);
   }
   const columns: LogColumn[] = [];
   for (const index of [...new Set(entries.map((entry) => entry.index))].sort((one, other) => one - other)) {

@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { termColour } from "../../shared/term-colour.ts";
 import type { Selection } from "../suggestions.ts";
+import { rem } from "../use-size.ts";
 import { type Arc, arcBetween, isCut, pathOf, pointOn } from "./links.ts";
 import { isUp, type MessageChip, type Moment, roleOf } from "./moment.ts";
 
@@ -15,11 +16,12 @@ export interface NetworkViewProps {
   readonly cutLink: (link: { readonly from: string; readonly to: string; readonly isNext: boolean }) => void;
   readonly width: number;
   readonly rowHeight: number;
-  readonly isNarrow: boolean;
 }
 
+const LABEL_HEIGHT = 23;
+
 export function NetworkView(props: NetworkViewProps): JSX.Element {
-  const { moment, chips, selection, width, rowHeight, isNarrow } = props;
+  const { moment, chips, selection, width, rowHeight } = props;
   const drawing = usePointer(props);
   const { members, view } = moment;
   const leads = (member: string) => roleOf(view.replicas[member]) === "leader";
@@ -31,10 +33,9 @@ export function NetworkView(props: NetworkViewProps): JSX.Element {
     <svg
       ref={drawing}
       class="network"
-      width={width}
-      height={height}
+      style={{ width: rem(width), height: rem(height) }}
       viewBox={`0 0 ${width} ${height}`}
-      aria-hidden="true"
+      aria-label="Network"
     >
       {members.flatMap((from, at) =>
         members
@@ -64,17 +65,14 @@ export function NetworkView(props: NetworkViewProps): JSX.Element {
           data-is-leader={leads(member) || undefined}
         />
       ))}
-      {chips.map((chip) => (
-        <ChipMark key={chip.id} chip={chip} isNarrow={isNarrow} arc={arcOf(chip.from, chip.to)} />
+      {placeChips(chips, arcOf).map((placed) => (
+        <ChipMark key={placed.chip.id} {...placed} />
       ))}
     </svg>
   );
 }
 
-/**
- * A click selects a link or a message, and dragging across a link cuts it. Keyboard users have the members' actions
- * instead.
- */
+/** A click, Enter or Space selects a link or a message, and dragging across a link cuts it. */
 function usePointer(props: NetworkViewProps): { current: SVGSVGElement | null } {
   const drawing = useRef<SVGSVGElement>(null);
   const latest = useRef(props);
@@ -95,6 +93,12 @@ function usePointer(props: NetworkViewProps): { current: SVGSVGElement | null } 
         select(isSelected ? undefined : { kind: "link", ...link });
       }
     };
+    const pressKey = (event: KeyboardEvent) => {
+      if (event.key !== "Enter" && event.key !== " ") return;
+      event.preventDefault();
+      event.stopPropagation();
+      click(event);
+    };
     let isNext = false;
     const press = () => {
       isNext = false;
@@ -110,10 +114,12 @@ function usePointer(props: NetworkViewProps): { current: SVGSVGElement | null } 
     };
     addEventListener("pointerdown", press);
     current?.addEventListener("click", click);
+    current?.addEventListener("keydown", pressKey);
     current?.addEventListener("pointerover", drag);
     return () => {
       removeEventListener("pointerdown", press);
       current?.removeEventListener("click", click);
+      current?.removeEventListener("keydown", pressKey);
       current?.removeEventListener("pointerover", drag);
     };
   }, []);
@@ -140,7 +146,8 @@ function Link({
     <g class="link" data-works={works || undefined} data-is-selected={isSelected || undefined}>
       <path class="line" d={path} />
       {forward !== back && <Arrowhead arc={arc} share={forward ? 0.62 : 0.38} isBack={back} />}
-      <path class="grip" d={path} data-from={from} data-to={to}>
+      {/* biome-ignore lint/a11y/useSemanticElements: SVG has no button element */}
+      <path class="grip" d={path} data-from={from} data-to={to} role="button" tabindex={0}>
         <title>{`${from} – ${to}`}</title>
       </path>
     </g>
@@ -171,40 +178,60 @@ function Trail({ chip, arc }: { readonly chip: MessageChip; readonly arc: Arc })
   return <path class="trail" data-colour={termColour(chip.term)} data-is-lost={chip.isLost || undefined} d={path} />;
 }
 
-function ChipMark({
-  chip,
-  arc,
-  isNarrow,
-}: {
+interface PlacedChip {
   readonly chip: MessageChip;
-  readonly arc: Arc;
-  readonly isNarrow: boolean;
-}): JSX.Element {
-  const { x, y } = pointOn(arc, chip.share);
+  readonly x: number;
+  readonly y: number;
+  readonly label?: { readonly text: string; readonly width: number };
+}
+
+/** Positions the messages in drawing order. A message gets a label if there is room, and the label covers no other. */
+function placeChips(chips: readonly MessageChip[], arcOf: (from: string, to: string) => Arc): readonly PlacedChip[] {
+  const plain: PlacedChip[] = [];
+  const labelled: Required<PlacedChip>[] = [];
+  for (const chip of chips) {
+    const arc = arcOf(chip.from, chip.to);
+    const point = pointOn(arc, chip.share);
+    const text = chip.text?.replace(/^(.{10}).{2,}/su, "$1…") ?? "";
+    const width = chip.form === "entry" ? text.length * 7.3 + 14 : text.length * 6.6 + 18;
+    // Clamp the position, so that the label stays inside the stage and doesn't cover the member names.
+    const x = Math.max(width / 2 - 4, Math.min(point.x, arc.x - width / 2 - 8));
+    const isFree = labelled.every(
+      (other) =>
+        Math.abs(other.x - x) >= (other.label.width + width) / 2 || Math.abs(other.y - point.y) >= LABEL_HEIGHT,
+    );
+    if (text !== "" && !chip.isLost && width <= arc.x && isFree)
+      labelled.push({ chip, x, y: point.y, label: { text, width } });
+    else plain.push({ chip, ...point });
+  }
+  return [...plain, ...labelled];
+}
+
+function ChipMark({ chip, x, y, label }: PlacedChip): JSX.Element {
   const { text, form } = chip;
   const attributes = {
     transform: `translate(${x.toFixed(1)} ${y.toFixed(1)})`,
     "data-colour": termColour(chip.term),
     "data-message": chip.id,
+    ...(form !== "quiet" &&
+      !chip.isLost && {
+        role: "button" as const,
+        tabindex: 0,
+        "aria-label": `${chip.from} → ${chip.to}: ${text ?? "message"}`,
+      }),
   };
   if (chip.isLost) return <path class="lost" d="M-5 -5L5 5M5 -5L-5 5" {...attributes} />;
   if (form === "quiet") return <circle class="heartbeat" r="2.2" {...attributes} />;
   if (text === undefined) return <circle class="dot" r="4.5" {...attributes} />;
-  if (isNarrow)
+  if (label === undefined)
     return (
       <rect class={`chip ${form}`} x="-7" y="-7" width="14" height="14" rx={form === "vote" ? 7 : 3} {...attributes} />
     );
-  const shown = text.length > 11 ? `${text.slice(0, 10)}…` : text;
-  const width = form === "entry" ? shown.length * 7.3 + 14 : shown.length * 6.6 + 18;
+  const { width } = label;
   return (
-    <g
-      class={`chip ${form}`}
-      {...attributes}
-      // Clamp the position, so that the label stays inside the stage and doesn't cover the member names.
-      transform={`translate(${Math.max(width / 2 - 4, Math.min(x, arc.x - width / 2 - 8)).toFixed(1)} ${y.toFixed(1)})`}
-    >
-      <rect x={-width / 2} y="-11.5" width={width} height="23" rx={form === "vote" ? 11.5 : 4} />
-      <text y="4">{shown}</text>
+    <g class={`chip ${form}`} {...attributes}>
+      <rect x={-width / 2} y={-LABEL_HEIGHT / 2} width={width} height={LABEL_HEIGHT} rx={form === "vote" ? 11.5 : 4} />
+      <text y="4">{label.text}</text>
     </g>
   );
 }

@@ -1,6 +1,5 @@
 // The cluster at one moment: a row for each member, with its links, its role and timer, its log and its stored values.
 import type { JSX } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { GaugeReading } from "../../../src/lab/simulator/index.ts";
 import type { TracedReplica, TraceEntry } from "../../../src/lab/trace/index.ts";
 import { entryStatusOf } from "../../shared/log-entry.ts";
@@ -9,6 +8,7 @@ import { MemberLabel } from "../../shared/member-label.tsx";
 import { termColour } from "../../shared/term-colour.ts";
 import type { Anomaly } from "../bugs/anomalies.ts";
 import type { Selection } from "../suggestions.ts";
+import { rem, useSize } from "../use-size.ts";
 import { columnsFor, formatIndexRange, isHousekeeping, type LogColumn } from "./log-columns.ts";
 import { type MessageChip, type Moment, roleOf } from "./moment.ts";
 import { NetworkView, type NetworkViewProps } from "./network.tsx";
@@ -30,41 +30,44 @@ export interface StageProps {
   readonly cutLink: NetworkViewProps["cutLink"];
 }
 
-/** The bounds on a row's height, in px. The minimum leaves space for seven members. */
+/** The bounds on a row's height, in px. The page scrolls if the rows don't fit. */
 const ROW_MAX = 99;
-const ROW_MIN = 40;
+const ROW_MIN = 52;
+const HEADS_HEIGHT = 20;
 /** The width of the remark after the newest entry: "1 of 3 copies". */
 const REMARK_WIDTH = 108;
 const STORE_WIDTH = 112;
 const VALUE_HEIGHT = 16;
 
+/** Below this width, the remark and the stored values move under the log, to leave it room for three entries. */
+const STACKED_BELOW_PX = 880;
+/** Below this width, the roles are abbreviated. */
 const NARROW_BELOW_PX = 560;
-const WIDE_FROM_PX = 1000;
 
 export function Stage(props: StageProps): JSX.Element {
   const { moment, chips, selection, select, cutLink } = props;
   const { members, view } = moment;
-  const [stage, size] = useSize();
+  const [stage, size] = useSize<HTMLElement>();
+  const isStacked = size.width < STACKED_BELOW_PX;
   const isNarrow = size.width < NARROW_BELOW_PX;
-  const { network, member } = columnWidths(size.width);
-  const rowHeight = Math.max(ROW_MIN, Math.min(ROW_MAX, Math.floor((size.height - 20) / Math.max(1, members.length))));
+  const [network, member] = isNarrow ? [54, 108] : [Math.min(216, Math.floor(size.width * 0.19)), 178];
+  const rowHeight = Math.min(ROW_MAX, Math.floor((size.height - HEADS_HEIGHT) / Math.max(1, members.length)));
   const views = members.flatMap((id) => view.replicas[id] ?? []);
-  const columns = columnsFor(views, {
-    width: size.width - network - member - (isNarrow ? 0 : REMARK_WIDTH + STORE_WIDTH),
-    isNarrow,
-  });
-  const valuesMax = isNarrow ? 2 : Math.floor((rowHeight - 4) / VALUE_HEIGHT);
+  const columns = columnsFor(views, size.width - network - member - (isStacked ? 0 : REMARK_WIDTH + STORE_WIDTH));
+  const valuesMax = isStacked ? (isNarrow ? 2 : 3) : Math.floor((rowHeight - 4) / VALUE_HEIGHT);
   return (
     <section
       class="stage"
       aria-label="The members"
       ref={stage}
+      data-is-stacked={isStacked || undefined}
       data-is-narrow={isNarrow || undefined}
       style={{
-        "--network": `${network}px`,
-        "--member": `${member}px`,
-        "--store": `${STORE_WIDTH}px`,
-        "--row": `${rowHeight}px`,
+        minHeight: rem(HEADS_HEIGHT + members.length * ROW_MIN),
+        "--network": rem(network),
+        "--member": rem(member),
+        "--store": rem(STORE_WIDTH),
+        "--row": rem(rowHeight),
       }}
     >
       <div class="heads" aria-hidden="true">
@@ -87,7 +90,6 @@ export function Stage(props: StageProps): JSX.Element {
         cutLink={cutLink}
         rowHeight={rowHeight}
         width={network}
-        isNarrow={isNarrow}
       />
     </section>
   );
@@ -97,7 +99,7 @@ interface RowProps extends StageProps {
   readonly id: string;
   readonly columns: readonly LogColumn[];
   readonly isNarrow: boolean;
-  /** The number of lines that fit into the row. */
+  /** The number of stored values that fit into the row. */
   readonly valuesMax: number;
 }
 
@@ -135,7 +137,7 @@ function Row(props: RowProps): JSX.Element {
       <div class="holdings">
         <Log {...props} />
         {note !== undefined && <StatusNoteText {...note} />}
-        <Store store={reading?.store} linesMax={valuesMax} />
+        <Store member={id} store={reading?.store} valuesMax={valuesMax} />
       </div>
     </li>
   );
@@ -165,7 +167,7 @@ function Columns({
   return (
     <div class="log">
       {columns.map((column) => (
-        <div key={column.to} class="cell" style={{ width: `${column.width}px` }}>
+        <div key={column.to} class="cell" style={{ width: rem(column.width) }}>
           {children(column)}
         </div>
       ))}
@@ -173,10 +175,12 @@ function Columns({
   );
 }
 
-function Log({ id, columns, moment, harms, hidesVerdicts, select }: RowProps): JSX.Element {
+function Log({ id, columns, moment, harms, hidesVerdicts, selection, select }: RowProps): JSX.Element {
   const { view, leader = "", readings, at } = moment;
   const replica = view.replicas[id];
   const leading = hidesVerdicts ? undefined : view.replicas[leader];
+  // Tab stops only at the entries of the selected member.
+  const isSelected = selection !== undefined && "member" in selection && selection.member === id;
   const isLost = ({ operation }: TraceEntry) =>
     harms.some((anomaly) => anomaly.kind === "lost-write" && anomaly.operation.invoked.operation === operation);
   return (
@@ -191,7 +195,7 @@ function Log({ id, columns, moment, harms, hidesVerdicts, select }: RowProps): J
           <button
             type="button"
             class="entry-button"
-            tabIndex={-1}
+            tabIndex={isSelected ? 0 : -1}
             data-is-ineffective={isIneffective || undefined}
             data-is-harm={isLost(entry) || undefined}
             onClick={() => select({ kind: "entry", member: id, index: entry.index })}
@@ -248,42 +252,39 @@ function StatusNoteText({ text, tally }: StatusNote): JSX.Element {
   );
 }
 
-/** Shows a member's stored values. `store` is undefined while the member is down. */
-function Store({ store, linesMax }: { readonly store: GaugeReading["store"]; readonly linesMax: number }): JSX.Element {
+/** Shows a member's first stored values, and opens a list of them in full. `store` is undefined while it is down. */
+function Store({
+  member,
+  store,
+  valuesMax,
+}: {
+  readonly member: string;
+  readonly store: GaugeReading["store"];
+  readonly valuesMax: number;
+}): JSX.Element {
   const { values = [], keyCount = 0 } = store ?? {};
-  const shown = values.slice(0, keyCount > linesMax ? linesMax - 1 : linesMax);
+  const texts = values.map(([key, value]) => `${key}=${value}`);
+  const shown = texts.slice(0, keyCount > valuesMax ? valuesMax - 1 : valuesMax);
+  const id = `store-${member}`;
   return (
-    <div class="store">
-      {store !== undefined && <span class="for-readers">Stored values: </span>}
-      {shown.map(([key, value]) => (
-        <code key={key} title={`${key}=${value}`}>
-          {key}={value}
-        </code>
-      ))}
-      {keyCount > shown.length && <span class="quiet">{keyCount - shown.length} more</span>}
-      {store?.keyCount === 0 && <span class="quiet none">none</span>}
-    </div>
+    <>
+      <button type="button" class="store" popovertarget={id} disabled={keyCount === 0}>
+        <span class="for-readers">Stored values of {member}: </span>
+        {shown.map((text) => (
+          <code key={text}>{text}</code>
+        ))}
+        {keyCount > shown.length && <span class="quiet">{keyCount - shown.length} more</span>}
+        {store?.keyCount === 0 && <span class="quiet none">none</span>}
+      </button>
+      <div id={id} class="panel store-list" popover="auto">
+        <h2>Stored values of {member}</h2>
+        <pre>{texts.join("\n")}</pre>
+        {keyCount > texts.length && (
+          <p class="quiet">
+            These are the first {texts.length} of {keyCount} keys.
+          </p>
+        )}
+      </div>
+    </>
   );
-}
-
-function useSize(): [{ current: HTMLElement | null }, { readonly width: number; readonly height: number }] {
-  const element = useRef<HTMLElement>(null);
-  const [size, setSize] = useState({ width: 1000, height: 500 });
-  useLayoutEffect(() => {
-    const { current } = element;
-    if (current === null) return undefined;
-    const measure = () => setSize({ width: current.clientWidth, height: current.clientHeight });
-    measure();
-    const observer = new ResizeObserver(measure);
-    observer.observe(current);
-    return () => observer.disconnect();
-  }, []);
-  return [element, size];
-}
-
-/** The widths of the two columns left of the logs, in px. */
-function columnWidths(stageWidth: number): { readonly network: number; readonly member: number } {
-  if (stageWidth < NARROW_BELOW_PX) return { network: 54, member: 108 };
-  if (stageWidth < WIDE_FROM_PX) return { network: 156, member: 178 };
-  return { network: 216, member: 186 };
 }
