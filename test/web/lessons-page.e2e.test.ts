@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BrowserContextOptions, Page } from "playwright-core";
 import { assertAccessible, saveScreenshot, skip, useBrowser, useBuiltSite } from "./browser.ts";
+import { assertFitsEveryWindow } from "./playground-layout.ts";
 
 const site = useBuiltSite();
 const newPage = useBrowser();
@@ -61,6 +62,7 @@ test("the fencing lesson marks the late write as having no effect", { skip }, as
   await page.getByText("no effect", { exact: true }).first().waitFor();
   assert.deepEqual(await page.locator("[data-is-ineffective] .entry").allInnerTexts(), Array(5).fill("file=old"));
   assert.deepEqual(await page.locator(".store code", { hasText: "file" }).allInnerTexts(), Array(5).fill("file=new"));
+  await page.getByText("That was the last lesson.").waitFor();
   await page.context().close();
 });
 
@@ -74,3 +76,17 @@ test("on a phone with reduced motion, a lesson stops at its explanation", { skip
   assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 390);
   await page.context().close();
 });
+
+// These questions need the most room for messages, entries and stored values.
+for (const [link, subjects] of [
+  ["split-vote&question=1&at=352", ["candidate", "1 vote"]],
+  ["log-repair&question=2&at=3000", ["k0=kiwi", "k1=plum"]],
+  ["figure-8&question=2&at=3100", ["k0=fig", "term 2", "term 3"]],
+  ["fencing&question=2&at=4990", ["job=lease 2", "file=new"]],
+] as const) {
+  test(`every window shows what the lesson asks about: ${link}`, { skip }, async () => {
+    const page = await visit(`#lesson=${link}`);
+    await page.locator(".row").first().waitFor();
+    await assertFitsEveryWindow(page, subjects);
+  });
+}

@@ -67,6 +67,8 @@ for (const lesson of lessons) {
       run.answer(0);
       assert.equal(run.phase, "outcome");
       assert.deepEqual([playOut(playground), run.phase, playground.at], [[], "explanation", until]);
+      run.replay();
+      assert.deepEqual([playOut(playground), run.phase, playground.at], [captions, "explanation", until]);
       assert.equal(run.hasOpenQuestion, index < lesson.questions.length - 1);
     }
   });

@@ -107,6 +107,11 @@ test("an injected bug stays visible in a changed run, after a reload, and in a s
   await member(page, "n5", /leads/);
   await saveScreenshot(page, "playground-injected-bug");
   await assertAccessible(page);
+  await click(page, "Without it");
+  await page.waitForURL(/without=lonely-reads/);
+  await page.reload();
+  await click(page, "With the bug");
+  await sign(page).waitFor();
 
   const file = path.join(temporaryDirectory(), "bug.scenario");
   const [download] = await Promise.all([page.waitForEvent("download"), click(page, "Save as scenario")]);
@@ -153,4 +158,64 @@ test("the reason why a member is down is a sentence", { skip }, async () => {
   const page = await visit("#seed=1&at=2000&do=wipe:a1@1500");
   await page.locator('[data-member="a1"]').click();
   await page.locator(".why").getByText("the run killed a1 and erased its disk").waitFor();
+});
+
+test("the fields keep what is typed during playback", { skip }, async () => {
+  const page = await visit("");
+  const typeSlowly = async (text: string) => {
+    for (const key of text) {
+      await page.keyboard.press(key);
+      const clock = await page.locator(".clock").innerText();
+      await page.locator(".clock").filter({ hasNotText: clock }).waitFor();
+    }
+  };
+  await member(page, "a1", /term/);
+  await click(page, "More");
+  const [write, seed] = [page.getByRole("textbox", { name: /Key and value/ }), page.getByLabel("seed")];
+  await write.selectText();
+  await typeSlowly("k7=x");
+  await seed.selectText();
+  await typeSlowly("42");
+  assert.equal(await seed.inputValue(), "42");
+  await page.keyboard.press("Enter");
+  await page.waitForURL(/#seed=42&/);
+  await page.locator('[data-member="a1"]').click();
+  await click(page, "Done");
+  assert.equal(await write.inputValue(), "k7=x");
+});
+
+test("the background client leaves the visitor's value alone, and a store lists all values", { skip }, async () => {
+  const page = await visit("#seed=1&writer=1&at=2000", { viewport: { width: 900, height: 700 } });
+  await member(page, "a3", /leads/);
+  await click(page, "More");
+  await click(page, "Write");
+  await click(page, "Write a value");
+  await page.waitForURL(/do=put.*,put/);
+  await page.goto(page.url().replace(/at=[\d.]+/, "at=4000"));
+  await page.getByText("4.000 s", { exact: true }).waitFor();
+  await page.locator(".simulating").waitFor({ state: "detached" });
+  const store = page.locator('[data-row="a1"] .store');
+  assert.match(await store.innerText(), /2 more/);
+  await store.press("Enter");
+  assert.match(await page.locator(":popover-open").innerText(), /k0=\w+\nk1=\w+\nk2=hello\nk3=kiwi/);
+  await assertAccessible(page);
+  await page.keyboard.press("Escape");
+  assert.equal(await page.locator(":popover-open").count(), 0);
+  await page.getByRole("textbox", { name: /Key and value/ }).fill("k0=mine");
+  await page.getByText("A background client also writes k0").waitFor();
+});
+
+test("the keyboard selects entries, links and messages, and a second delay adds to the first", { skip }, async () => {
+  const page = await visit("#seed=1&at=1510&do=put:a3:k0:fig@1480");
+  await member(page, "a3", /leads/);
+  await page.keyboard.press("ArrowDown");
+  await page.keyboard.press("Tab");
+  assert.equal(await page.locator(":focus").innerText(), "term 1");
+  await page.getByRole("button", { name: "a1 – a2" }).press("Space");
+  await page.getByRole("button", { name: "Cut a1 → a2 only" }).waitFor();
+  for (const flightMs of [320, 620]) {
+    await page.getByRole("button", { name: "a3 → a1: k0=fig" }).press("Enter");
+    await click(page, "Delay it by 300 ms");
+    await page.waitForURL(new RegExp(`@1480,delay:a3(>|%3E)a1\\*\\d+:${flightMs}@[\\d.]+&`));
+  }
 });

@@ -54,3 +54,14 @@ test("readLink reports every part that has no influence on the run", async () =>
     assert.deepEqual((await readLink(link)).unrecognized, expected, link);
   }
 });
+
+test("only writer=1 switches the background client on", async () => {
+  for (const [field, hasWriter, ignored] of [
+    ["writer=1", true, []],
+    ["writer=0", undefined, []],
+    ["writer=no", undefined, ["writer=no"]],
+  ] as const) {
+    const { plan, unrecognized } = await readLink(`#seed=1&${field}`);
+    assert.deepEqual([plan.hasWriter, unrecognized], [hasWriter, ignored], field);
+  }
+});

@@ -33,8 +33,7 @@ function shown(plan: Plan, at: number): { readonly recording: Recording; readonl
 
 test("internal log entries share a collapsed column, and other entries keep their indexes", () => {
   const { view } = shown(planOf("put:a3:k0:fig@1500 put:a3:k0:kiwi@1600 put:a3:k0:lime@1700"), 1900).moment;
-  const numbers = (width: number) =>
-    columnsFor(Object.values(view.replicas), { width, isNarrow: false }).map(formatIndexRange);
+  const numbers = (width: number) => columnsFor(Object.values(view.replicas), width).map(formatIndexRange);
   assert.equal(view.replicas["a3"]?.log?.entries.find(({ text }) => text === "put k0=fig")?.index, 9);
   assert.deepEqual(numbers(1000), ["1", "2–8", "9", "10", "11"]);
   assert.deepEqual(numbers(290), ["1–8", "9", "10", "11"]);
@@ -48,7 +47,7 @@ test("every log entry is in exactly one column, in every lesson and at every wid
     for (let at = 0; at <= until; at += 100) {
       const views = Object.values(momentAt(recording, at, moment.readings).view.replicas);
       for (const width of [100, 200, 300, 1000]) {
-        const columns = columnsFor(views, { width, isNarrow: false });
+        const columns = columnsFor(views, width);
         for (const { index } of views.flatMap(({ log }) => log?.entries ?? [])) {
           const holding = columns.filter(({ from, to }) => from <= index && index <= to);
           assert.equal(holding.length, 1, `${name} at ${at} ms in ${width} px: entry ${index}`);
@@ -131,6 +130,7 @@ test("each action that is not carried out is reported with its reason", () => {
     ["renew:a3:7@1500", /lease does not exist/],
     ["cut:a1@1000 lease:a1:1:2@1500", /“lease 1 for 2 s” got no response from a1/],
     ["crash:a1@1000 wipe:a1@1100 restart:a1@1200", /“restart a1” had no effect/],
+    ["delay:a3>a1*9:300@900 delay:a3>a1*9:300@900", /“delay a3 → a1” had no effect: a later action/],
     ["resume:a1@1200", /“resume a1” had no effect/],
   ] as const) {
     assert.match(

@@ -11,6 +11,7 @@ import { readLink } from "../../web/playground/link.ts";
 import { scenarioFor } from "../../web/playground/plan.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { assertAccessible, saveScreenshot, skip, useBrowser, useBuiltSite } from "./browser.ts";
+import { assertFitsEveryWindow } from "./playground-layout.ts";
 
 const directory = temporaryDirectory();
 const place = `${useBuiltSite()}index.html`;
@@ -184,6 +185,7 @@ test("each injected bug causes a failure that the playground highlights, and tha
     await titleOf(page, title);
     assert.equal(await page.locator("[data-row]").count(), 5);
     assert.deepEqual(await page.locator(".row[data-is-harm] .name").allInnerTexts(), marked);
+    assert.equal(await page.locator(".story").count(), 1, "the broken rule is still explained");
     await panel.getByRole("button", { name: "Without it", exact: true }).click();
     await page.getByText("No rule broken").waitFor();
     assert.equal(await page.locator("[data-is-harm]").count(), 0);
@@ -224,7 +226,7 @@ test("the playground shows timers, votes, stored values, and a write that had no
   assert.deepEqual(await page.locator(".store code").allInnerTexts(), Array(5).fill("k0=fig"));
   // Ten quiet seconds later, this is still the last thing that happened.
   await page.locator(".happenings").getByText("c2 gets a response").waitFor();
-  await page.getByRole("button", { name: "More" }).click();
+  await page.getByRole("button", { name: "More", exact: true }).click();
   await page.getByRole("textbox", { name: /Key and value/ }).fill("name=alice");
   await page.getByText("Keys here are k0, k1, k2").waitFor();
   await assertAccessible(page);
@@ -274,3 +276,30 @@ test("the playground fits a phone screen without horizontal scrolling", { skip }
   assert.ok(width <= 390, `the page is ${width} px wide`);
   await page.context().close();
 });
+
+test("V leads from a broken rule to its consequence and back, and the rule stays on screen", { skip }, async () => {
+  const page = await visit("#seed=1&at=100", { reducedMotion: "reduce" });
+  await page.getByRole("button", { name: "Break it" }).click();
+  await page.getByRole("button", { name: /^Forget the vote/ }).click();
+  await titleOf(page, /both won term 1/);
+  for (const [clock, badge] of [
+    ["0.260 s", /Rule broken/],
+    ["0.444 s", /Two leaders/],
+    ["0.260 s", /Rule broken/],
+  ] as const) {
+    await page.keyboard.press("v");
+    assert.equal(await page.locator(".clock").innerText(), clock);
+    assert.match(await page.locator(".badge").innerText(), badge);
+    assert.ok(await page.getByText("n3 lost persistent state in a restart").isVisible());
+  }
+});
+
+for (const size of [3, 5, 7]) {
+  test(`${size} members and a long value fit every window`, { skip }, async () => {
+    const acts = `put:a1:k2:${"v".repeat(190)}@3000,cut:a1@3100`;
+    const page = await visit(`#seed=1&members=${size}&writer=1&at=3140&do=${acts}`);
+    await member(page, `a${size}`, /term 1/);
+    await page.getByRole("button", { name: "More", exact: true }).click();
+    await assertFitsEveryWindow(page, ["k2=vvv"]);
+  });
+}
