@@ -46,7 +46,7 @@ export function TimeAxis({
   const height = TOP + lanesHeight + AXIS_HEIGHT;
   useLayoutEffect(() => {
     const context = canvas.current?.getContext("2d");
-    if (canvas.current === null || context == null) return;
+    if (canvas.current === null || context == null || width === 0) return;
     const density = devicePixelRatio * zoom;
     canvas.current.width = width * density;
     canvas.current.height = height * density;
