@@ -225,11 +225,20 @@ function ChipMark({ chip, x, y, label }: PlacedChip): JSX.Element {
   if (text === undefined) return <circle class="dot" r="4.5" {...attributes} />;
   if (label === undefined)
     return (
-      <rect class={`chip ${form}`} x="-7" y="-7" width="14" height="14" rx={form === "vote" ? 7 : 3} {...attributes} />
+      <rect
+        class="chip"
+        data-form={form}
+        x="-7"
+        y="-7"
+        width="14"
+        height="14"
+        rx={form === "vote" ? 7 : 3}
+        {...attributes}
+      />
     );
   const { width } = label;
   return (
-    <g class={`chip ${form}`} {...attributes}>
+    <g class="chip" data-form={form} {...attributes}>
       <rect x={-width / 2} y={-LABEL_HEIGHT / 2} width={width} height={LABEL_HEIGHT} rx={form === "vote" ? 11.5 : 4} />
       <text y="4">{label.text}</text>
     </g>
