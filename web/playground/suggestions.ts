@@ -1,8 +1,8 @@
 // The actions on offer: a few suggestions for the displayed time, and all actions on a member, a link or a message.
 import type { Recording } from "../../src/lab/explain/index.ts";
+import { isCut } from "../../src/lab/explain/index.ts";
 import { WRITER_KEY_COUNT } from "./plan.ts";
 import { wipeRefusalText } from "./rejected-actions.ts";
-import { isCut } from "./stage/links.ts";
 import { candidateOf, isUp, type MessageChip, type Moment } from "./stage/moment.ts";
 import {
   addedMembers,

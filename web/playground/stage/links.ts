@@ -1,5 +1,4 @@
-// The geometry and the state of the links between members.
-import type { PartitionView } from "../../../src/lab/trace/index.ts";
+// The geometry of the links between members.
 
 /** An arc between two rows, from the right edge to the left and back. */
 export interface Arc {
@@ -32,23 +31,4 @@ export function pointOn({ x, fromY, toY, depth }: Arc, fraction: number): { read
   const bend = 3 * rest * fraction;
   const offsetY = (fraction ** 2 * 3 - 2 * fraction ** 3) * (toY - fromY);
   return { x: x - depth * bend, y: fromY + offsetY };
-}
-
-/** Whether the network carries nothing from one member to another. */
-export function isCut(partition: PartitionView | undefined, from: string, to: string): boolean {
-  if (partition === undefined || from === to) return false;
-  const { groups, oneWay = [] } = partition;
-  const side = groups.find((group) => group.includes(from));
-  return (side !== undefined && !side.includes(to)) || oneWay.some((link) => link.from === from && link.to === to);
-}
-
-/** The members that can't exchange messages with a majority of the voters. */
-export function membersWithoutQuorum(
-  partition: PartitionView | undefined,
-  { members, voters }: { readonly members: readonly string[]; readonly voters: readonly string[] },
-): ReadonlySet<string> {
-  if (partition === undefined) return new Set();
-  const areConnected = (one: string, other: string) => !isCut(partition, one, other) && !isCut(partition, other, one);
-  const countReachable = (member: string) => voters.filter((voter) => areConnected(member, voter)).length;
-  return new Set(members.filter((member) => countReachable(member) * 2 <= voters.length));
 }

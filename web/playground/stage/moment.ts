@@ -1,9 +1,8 @@
 // The state of the run at the displayed time, as the stage draws it.
-import type { Recording } from "../../../src/lab/explain/index.ts";
+import { cutOffAmong, type Recording } from "../../../src/lab/explain/index.ts";
 import type { RunView, SendEvent, TracedReplica, TraceEntry, TraceRole } from "../../../src/lab/trace/index.ts";
 import { roleOrLearner } from "../../shared/learners.ts";
 import { textOfEntry } from "../../shared/log-entry.ts";
-import { membersWithoutQuorum } from "./links.ts";
 import { isHousekeeping } from "./log-columns.ts";
 import { Readings } from "./readings.ts";
 
@@ -39,7 +38,7 @@ export function momentAt(recording: Recording, at: number, readings = new Readin
   const leader = leaders.toSorted((one, other) => termOf(view, other) - termOf(view, one))[0];
   const membership = view.replicas[leader ?? members[0] ?? ""]?.membership;
   const voters = membership?.voters ?? members;
-  const cutOff = membersWithoutQuorum(view.partition, { members, voters });
+  const cutOff = new Set(cutOffAmong(view.partition, members, recording.membershipAt(at)));
   const holdersOf = (entry: TraceEntry) => recording.holdersOf(entry, event);
   return { event, at, view, readings, members, voters, leader, cutOff, holdersOf };
 }

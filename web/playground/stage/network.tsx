@@ -1,10 +1,12 @@
 // The links between the members, and the messages on them.
+
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { isCut } from "../../../src/lab/explain/index.ts";
 import { termColour } from "../../shared/term-colour.ts";
 import type { Selection } from "../suggestions.ts";
 import { rem } from "../use-size.ts";
-import { type Arc, arcBetween, isCut, pathOf, pointOn } from "./links.ts";
+import { type Arc, arcBetween, pathOf, pointOn } from "./links.ts";
 import { isUp, type MessageChip, type Moment, roleOf } from "./moment.ts";
 
 export interface NetworkViewProps {
