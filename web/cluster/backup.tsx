@@ -1,10 +1,9 @@
 // The backup dialogs: a confirmation, and the progress of the download, during which the page stays usable.
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { ClusterState } from "./cluster-state.ts";
+import { type ClusterState, isMajorityUp } from "./cluster-state.ts";
 import { Dialog } from "./dialog.tsx";
 import { errorText } from "./error-text.ts";
-import { isMajorityUp } from "./headline.ts";
 import { CallError, type MemberCalls } from "./member-calls.ts";
 import { pluralize, size } from "./numbers.ts";
 import { type Progress, saveSnapshot } from "./snapshot.ts";

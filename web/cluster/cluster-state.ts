@@ -14,7 +14,7 @@ export const WINDOW_MS = 300_000;
  * The history of one member process, from start to exit. Times are converted to the page's clock. `seconds` holds one
  * sample per second, and `standings` holds the role changes.
  */
-interface Run {
+export interface Run {
   readonly id: string;
   /**
    * The offset that converts the member's clock to the page's clock. The smallest observed offset is the most accurate,
@@ -28,17 +28,13 @@ interface Run {
   heardAt: number;
 }
 
-export interface MemberState extends ListedMember {
-  /** The time of the member's last response, on the page's clock. */
-  readonly heardAt: number | undefined;
+/** How many more of these voters may fail without losing the quorum. Negative if there is no quorum. */
+export function toleratedFailures(voters: readonly Pick<ListedMember, "isUp">[]): number {
+  return voters.filter(({ isUp }) => isUp).length - (Math.floor(voters.length / 2) + 1);
 }
 
-/** A member's role and term during a period. */
-export interface Span {
-  readonly from: number;
-  readonly to: number;
-  readonly role: RoleChange["role"] | "dead";
-  readonly term: number;
+export function isMajorityUp(members: readonly ListedMember[]): boolean {
+  return toleratedFailures(members.filter(({ isLearner }) => !isLearner)) >= 0;
 }
 
 export class ClusterState {
@@ -73,12 +69,11 @@ export class ClusterState {
     return this.#answer !== undefined && !this.members.some(({ id }) => id === this.#answer?.self);
   }
 
-  get members(): readonly MemberState[] {
+  get members(): readonly ListedMember[] {
     const members = (this.#answer?.members ?? []).filter(({ id }) => id !== this.#removedId);
     return members.map((member) => ({
       ...member,
       isUp: member.isUp && !(this.#isOutdated && member.id === this.#answer?.self),
-      heardAt: this.#runs.get(member.id)?.at(-1)?.heardAt,
     }));
   }
 

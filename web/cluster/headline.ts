@@ -1,6 +1,6 @@
 // The sentences at the top of the page. The first one says how many more failures the cluster tolerates.
-import type { Rights } from "../../src/server/ui/status.ts";
-import type { ClusterState, MemberState } from "./cluster-state.ts";
+import type { ListedMember, Rights } from "../../src/server/ui/status.ts";
+import { type ClusterState, isMajorityUp, toleratedFailures } from "./cluster-state.ts";
 import { mayChangeSomeKey } from "./keys/rights.ts";
 import type { LeaderGap } from "./members/lanes.ts";
 import { ago, duration, inWords, pluralize } from "./numbers.ts";
@@ -13,24 +13,15 @@ export interface Headline {
 /** How many entries a follower may lag before it is reported as catching up. */
 const LAG_MAX = 1000;
 
-/** How many more of these voters may fail without losing the quorum. Negative if there is no quorum. */
-export function toleratedFailures(voters: readonly Pick<MemberState, "isUp">[]): number {
-  return voters.filter(({ isUp }) => isUp).length - (Math.floor(voters.length / 2) + 1);
-}
-
 /** For example "no failures", "one failure" or "two failures". */
 export function failuresText(failures: number): string {
   if (failures === 0) return "no failures";
   return failures === 1 ? "one failure" : `${inWords(failures)} failures`;
 }
 
-export function isMajorityUp(members: readonly MemberState[]): boolean {
-  return toleratedFailures(members.filter(({ isLearner }) => !isLearner)) >= 0;
-}
-
 /** Returns the top bar's summary of whether the user can write, or undefined while the permissions are loading. */
 export function accessSummary(
-  members: readonly MemberState[],
+  members: readonly ListedMember[],
   page: { readonly isAnswering: boolean; readonly isWritable: boolean; readonly rights: Rights | undefined },
 ): string | undefined {
   if (!page.isAnswering) return "no response";
@@ -43,14 +34,14 @@ export function accessSummary(
 }
 
 /** Finds the leader. If it has sent no report, its followers' reports are used instead. */
-export function findLeader(members: readonly MemberState[]): MemberState | undefined {
+export function findLeader(members: readonly ListedMember[]): ListedMember | undefined {
   const up = members.filter(({ isUp }) => isUp);
   const isFollowed = (id: string): boolean => up.some(({ figures }) => figures?.standing.leader === id);
   return up.find(({ id, figures }) => (figures === undefined ? isFollowed(id) : figures.standing.role === "leader"));
 }
 
 export function headlineOf(
-  members: readonly MemberState[],
+  members: readonly ListedMember[],
   { pauses, now }: { readonly pauses: readonly LeaderGap[]; readonly now: number },
 ): Headline {
   const voters = members.filter(({ isLearner }) => !isLearner);
@@ -77,7 +68,7 @@ export function headlineOf(
       first,
       second: `${lagging.name} is still catching up: ${pluralize(lagOf(lagging.figures, leader), "entry").replace("entrys", "entries")} to go.`,
     };
-  return { first, second: [second, describeLeadership(members, pauses, now)].filter(Boolean).join(" ") };
+  return { first, second: [second, describeLeadership(leader, members, { last: pauses.at(-1), now })].filter(Boolean).join(" ") };
 }
 
 /** The headline while the member that serves the page does not respond. */
@@ -96,17 +87,17 @@ export function unresponsiveHeadline(state: ClusterState, now: number): Headline
 }
 
 /** How many committed entries a member lacks, as far as the leader knows. */
-export function lagOf(figures: MemberState["figures"], leader: MemberState | undefined): number {
+export function lagOf(figures: ListedMember["figures"], leader: ListedMember | undefined): number {
   return Math.max(0, (leader?.figures?.commitIndex ?? 0) - (figures?.appliedIndex ?? 0));
 }
 
-type QuorumStatus = { readonly down: readonly MemberState[]; readonly majority: number };
+type QuorumStatus = { readonly down: readonly ListedMember[]; readonly majority: number };
 
-function healthHeadline(voters: readonly MemberState[], down: readonly MemberState[]): Headline {
+function healthHeadline(voters: readonly ListedMember[], down: readonly ListedMember[]): Headline {
   const spare = toleratedFailures(voters);
   if (down.length > 0) {
     const first = `${notRespondingText(down)}. Writes still succeed, ${spare === 0 ? "but one more failure would stop them" : `and the cluster now tolerates ${failuresText(spare)}`}.`;
-    const advice = down.length === 1 ? `Restart or replace ${namesOf(down)}.` : "Restart or replace the others.";
+    const advice = adviceFor(down, "Restart or replace");
     return { first, second: `${voters.length - down.length} of ${voters.length} members are up. ${advice}` };
   }
   if (voters.length === 1)
@@ -119,17 +110,17 @@ function healthHeadline(voters: readonly MemberState[], down: readonly MemberSta
   return { first: `All ${voters.length} members are up. The cluster tolerates ${failuresText(spare)}.`, second: "" };
 }
 
-function noQuorumHeadline(voters: readonly MemberState[], { down, majority }: QuorumStatus): Headline {
+function noQuorumHeadline(voters: readonly ListedMember[], { down, majority }: QuorumStatus): Headline {
   const missing = majority - (voters.length - down.length);
   const advice =
-    down.length === missing ? `Restart ${namesOf(down)}.` : `Restart ${inWords(missing)} of the unreachable members.`;
+    down.length === missing ? adviceFor(down, "Restart") : `Restart ${inWords(missing)} of the unreachable members.`;
   return {
     first: `${notRespondingText(down)}. This member cannot accept writes.`,
     second: `Writes need a quorum of ${majority} of ${voters.length} members. ${advice} If all members are running, check the network. The keys below may be out of date.`,
   };
 }
 
-function alarmHeadline(members: readonly MemberState[]): Headline | undefined {
+function alarmHeadline(members: readonly ListedMember[]): Headline | undefined {
   const alarms = members.flatMap(({ isUp, figures }) => (isUp ? (figures?.alarms ?? []) : []));
   if (alarms.includes("corrupt"))
     return {
@@ -144,27 +135,28 @@ function alarmHeadline(members: readonly MemberState[]): Headline | undefined {
   return undefined;
 }
 
-/** Describes the most recent leader change, or names the current leader if no change was observed. */
-function describeLeadership(members: readonly MemberState[], gaps: readonly LeaderGap[], now: number): string {
-  const nameOf = (id: string | undefined): string =>
-    members.find((member) => member.id === id)?.name ?? "a removed member";
-  const last = gaps.at(-1);
-  if (last === undefined || last.after === undefined) {
-    const leader = findLeader(members);
-    return leader === undefined ? "" : `${leader.name} is the leader.`;
-  }
+/** Describes the most recent leader change, or names the current leader if its election is not on record. */
+function describeLeadership(leader: ListedMember, members: readonly ListedMember[], { last, now }: { readonly last: LeaderGap | undefined; readonly now: number }): string {
+  if (last?.after !== leader.id || last.term !== leader.figures?.standing.term) return `${leader.name} is the leader.`;
   const gapMs = last.to - last.from;
   const gapNote = gapMs < 100 ? "" : ` There was no leader for ${duration(gapMs)}.`;
   const when = ago(now - last.to);
-  if (last.after === last.before) return `${nameOf(last.after)} was elected again ${when}.${gapNote}`;
-  return `${nameOf(last.after)} took over from ${nameOf(last.before)} ${when}.${gapNote}`;
+  if (last.before === leader.id) return `${leader.name} was elected again ${when}.${gapNote}`;
+  const previous = members.find(({ id }) => id === last.before)?.name ?? "a removed member";
+  return `${leader.name} took over from ${previous} ${when}.${gapNote}`;
 }
 
-function notRespondingText(members: readonly MemberState[]): string {
-  return `${namesOf(members)} ${members.length === 1 ? "is" : "are"} not responding`;
+/** A member without a name was added, and has never started. */
+function notRespondingText(down: readonly ListedMember[]): string {
+  if (down.length === 1 && down[0]?.name === "") return "The new member has not started yet";
+  return `${namesOf(down)} ${down.length === 1 ? "is" : "are"} not responding`;
 }
 
-function namesOf(members: readonly MemberState[]): string {
-  const names = members.map(({ name, id }) => name || id);
+function adviceFor(down: readonly ListedMember[], remedy: string): string {
+  return `${down.every(({ name }) => name === "") ? "Start" : remedy} ${namesOf(down)}.`;
+}
+
+function namesOf(members: readonly ListedMember[]): string {
+  const names = members.map(({ name }) => name || "the new member");
   return names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }

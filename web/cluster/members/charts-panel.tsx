@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/ho
 import { onThemeChange, readPalette } from "../../shared/term-colour.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { pluralize, short } from "../numbers.ts";
-import { aggregateBins, type Bins, type ChartView, chartsHeightRem, paintCharts, timeAtX } from "./charts.ts";
+import { aggregateBins, type Bins, type ChartView, chartsHeightRem, paintCharts, rateText, timeAtX } from "./charts.ts";
 
 export function Charts({ state, now }: { readonly state: ClusterState; readonly now: number }): JSX.Element {
   const canvas = useRef<HTMLCanvasElement>(null);
@@ -63,7 +63,9 @@ export function Charts({ state, now }: { readonly state: ClusterState; readonly 
 
 function screenReaderText({ bins, windowMs }: Bins, at: number, now: number): string {
   const index = Math.min(bins.length - 2, Math.floor(((at - now + windowMs) / windowMs) * bins.length));
-  const { reads = 0, writes = 0, p50, p99 } = bins[index] ?? {};
+  const bin = bins[index];
+  const { reads, writes = 0, p50, p99 } = bin ?? {};
+  const rates = reads === undefined ? "No data" : `${rateText(reads, "read", bin)} and ${rateText(writes, "write", bin)} per second`;
   const times = p50 === undefined || p99 === undefined ? "" : `, p50 ${short(p50)} ms, p99 ${short(p99)} ms`;
-  return `The last ${pluralize(windowMs / 60_000, "minute")}. ${pluralize(Math.round(reads), "read")} and ${pluralize(Math.round(writes), "write")} per second${times}. The arrow keys move through time.`;
+  return `The last ${pluralize(windowMs / 60_000, "minute")}. ${rates}${times}. The arrow keys move through time.`;
 }

@@ -1,13 +1,11 @@
 // Leadership, requests and latency on one time axis.
 import { histogramQuantile } from "../../../src/base/index.ts";
-import { Recording } from "../../../src/lab/explain/index.ts";
-import type { Palette } from "../../shared/term-colour.ts";
-import { paintLanes } from "../../shared/timeline/lanes.ts";
-import { font, hatch } from "../../shared/timeline/shapes.ts";
+import { type Palette, termColour } from "../../shared/term-colour.ts";
+import { cross, font, hatch } from "../../shared/timeline/shapes.ts";
 import { msAt, type TimeScale, xAt } from "../../shared/timeline/time-scale.ts";
-import { type ClusterState, type Span, WINDOW_MS } from "../cluster-state.ts";
+import { type ClusterState, WINDOW_MS } from "../cluster-state.ts";
 import { ago, count, duration, pluralize, short } from "../numbers.ts";
-import { type LeaderGap, lanesOf, leaderGapsOf } from "./lanes.ts";
+import { type LeaderGap, lanesOf, leaderGapsOf, type Span } from "./lanes.ts";
 
 /** The available time windows and their bin counts. Shorter windows let a recently started cluster fill the chart. */
 const WINDOWS = [
@@ -24,6 +22,8 @@ export interface Bin {
   readonly writes: number | undefined;
   readonly p50: number | undefined;
   readonly p99: number | undefined;
+  /** Whether a member was running, but its counts are lost. `reads` and `writes` are then lower bounds. */
+  readonly isPartial: boolean;
 }
 
 export interface Bins {
@@ -62,15 +62,18 @@ export function aggregateBins(state: ClusterState, now: number): Bins {
       }
     }
   }
+  const uncounted = [...lanesOf(state, now).values()].flat().filter(({ isInferred, role }) => isInferred && role !== "dead");
   const bins = Array.from({ length: binCount }, (_, bin): Bin => {
     const isKnown = hasData[bin] === 1;
     const perSecond = (sums: Float64Array) => (isKnown ? ((sums[bin] ?? 0) * 1000) / binMs : undefined);
+    const middle = begin + (bin + 0.5) * binMs;
     const sorted = [...(latencies[bin] ?? [])].sort(([a], [b]) => a - b);
     return {
       reads: perSecond(reads),
       writes: perSecond(writes),
       p50: histogramQuantile(sorted, 0.5),
       p99: histogramQuantile(sorted, 0.99),
+      isPartial: uncounted.some(({ from, to }) => from <= middle && middle < to),
     };
   });
   return { windowMs, bins };
@@ -91,7 +94,7 @@ export interface ChartView extends Bins {
 /** The horizontal extent of the time axis, in px, between the columns of names and of current values. */
 function plotExtent({ width, rem }: Pick<ChartView, "width" | "rem">) {
   const left = rem * 4;
-  return { left, width: Math.max(50, width - left - rem * 5) };
+  return { left, width: Math.max(50, width - left - rem * 6) };
 }
 
 export function timeAtX(view: ChartView, x: number): number {
@@ -167,13 +170,18 @@ export function paintCharts(context: CanvasRenderingContext2D, palette: Palette,
       return bottom - 1 - fraction * height;
     };
     const currentValues = series.map(({ values, name, colour }) => {
-      paintLine(context, { values, scale, yOf, colour, width: colour === palette.ink ? 1.8 : 1.2 });
+      const line = { scale, yOf, colour, width: colour === palette.ink ? 1.8 : 1.2 };
+      // The dashed line remains visible only where the solid line has no value.
+      context.setLineDash([2, 3]);
+      paintLine(context, { ...line, values });
+      context.setLineDash([]);
+      paintLine(context, { ...line, values: values.map((value, bin) => (bins[bin]?.isPartial ? undefined : value)) });
       return { name, colour, value: values[currentBin] };
     });
     const y = bottom - size * 1.9;
     for (const [line, { name, colour, value }] of currentValues.entries()) {
       if (value === undefined) continue;
-      const text = isLog ? `${name} ${short(value)}` : pluralize(Math.round(value), name);
+      const text = isLog ? `${name} ${short(value)}` : rateText(value, name, bins[currentBin]);
       write(text, right + rem * 0.5, y + line * size * 1.5, {
         colour: colour === palette.ink ? palette.ink : palette.ink3,
       });
@@ -197,6 +205,11 @@ export function paintCharts(context: CanvasRenderingContext2D, palette: Palette,
   }
 }
 
+/** Formats a rate, such as "12 writes", or "12+ writes" for a lower bound. */
+export function rateText(rate: number, noun: string, bin: Bin | undefined): string {
+  return bin?.isPartial ? `${count(rate)}+ ${noun}s` : pluralize(Math.round(rate), noun);
+}
+
 /** The labels of the axis, with their ages. */
 function axisLabels(
   windowMs: number,
@@ -213,71 +226,37 @@ function axisLabels(
 
 type Lanes = ReadonlyMap<string, readonly Span[]>;
 
-/** Converts the members' roles to a Recording, so that the trace viewer's `paintLanes` can draw them. */
-function recordingOf(state: ClusterState, { lanes, scale }: { lanes: Lanes; scale: TimeScale }): Recording {
-  const recording = new Recording();
-  recording.add({
-    type: "run",
-    at: 0,
-    format: "keelson-trace",
-    version: 1,
-    producer: "",
-    name: "",
-    seed: "",
-    replicas: [],
-    clients: [],
-  });
-  const spans = [...lanes].flatMap(([replica, all]) => all.map((span) => ({ replica, ...span })));
-  const starts = spans.map((span) => ({ ...span, at: Math.max(0, span.from - scale.from) }));
-  const dead = new Set<string>();
-  for (const { replica, at, role, term, to } of starts.sort((a, b) => a.at - b.at)) {
-    if (to <= scale.from) continue;
-    if (role === "dead") {
-      recording.add({ type: "kill", at, replica });
-      dead.add(replica);
-      continue;
-    }
-    if (dead.delete(replica)) recording.add({ type: "restart", at, replica });
-    recording.add({ type: "state", at, replica, role, term });
-  }
-  recording.add({
-    type: "annotation",
-    // The lanes end at the last event, so they stop where the page lost contact with its member.
-    at: Math.max(0, (state.isOutdated ? state.answeredAt : scale.to) - scale.from),
-    text: `as seen by ${state.nameOf(state.answer?.self)}`,
-  });
-  return recording;
-}
-
+/** Paints a leader as a bar, other roles as a line, and a cross where contact was lost. Unknown periods stay blank. */
 function paintMembers(
   context: CanvasRenderingContext2D,
   palette: Palette,
   { state, lanes, scale, rem }: ChartView & { readonly lanes: Lanes; readonly scale: TimeScale },
 ): void {
-  const recording = recordingOf(state, { lanes, scale });
-  const laneHeight = LANE * rem;
-  const layout = {
-    scale: { ...scale, from: 0, to: scale.to - scale.from },
-    top: 0,
-    laneHeight,
-    members: [...lanes.keys()],
-  };
-  paintLanes(context, palette, recording, { ...layout, barHeight: 0.65 * rem, lineWidth: 0.16 * rem });
   context.font = font({ size: rem * 0.75 });
-  context.fillStyle = palette.ink2;
   context.textAlign = "right";
-  context.textBaseline = "middle";
-  for (const [index, id] of [...lanes.keys()].entries())
-    context.fillText(
-      truncateToWidth(context, state.nameOf(id), rem * 3.2),
-      scale.left - rem * 0.75,
-      laneHeight * (index + 0.5) + 0.5,
-    );
+  context.strokeStyle = palette.ink;
+  context.lineWidth = 1.6;
+  for (const [index, [id, lane]] of [...lanes].entries()) {
+    const y = LANE * rem * (index + 0.5);
+    context.fillStyle = palette.ink2;
+    context.fillText(endOfName(context, state.nameOf(id), rem * 3.2), scale.left - rem * 0.75, y + 0.5);
+    const spans = lane.filter(({ to }) => to > scale.from);
+    context.beginPath();
+    for (const [place, { from, to, role, term }] of spans.entries()) {
+      const x = Math.max(scale.left, xAt(scale, from));
+      const height = (role === "leader" ? 0.65 : 0.16) * rem;
+      context.fillStyle = palette.terms[termColour(term)] ?? "";
+      if (role !== "dead") context.fillRect(x, y - height / 2, Math.max(1, xAt(scale, to) - x), height);
+      else if (spans[place - 1]?.role !== "dead") cross(context, { x, y, size: 5 });
+    }
+    context.stroke();
+  }
 }
 
-function truncateToWidth(context: CanvasRenderingContext2D, text: string, width: number): string {
-  let shown = text;
-  while (shown.length > 1 && context.measureText(shown).width > width) shown = `${shown.slice(0, -2)}…`;
+/** Cuts the beginning of a name that is too wide, because members' names usually differ at their end. */
+function endOfName(context: CanvasRenderingContext2D, name: string, width: number): string {
+  let shown = name;
+  while (shown.length > 1 && context.measureText(shown).width > width) shown = `…${shown.slice(2)}`;
   return shown;
 }
 

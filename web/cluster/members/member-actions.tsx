@@ -1,7 +1,8 @@
 // The actions on a member. Each first shows how many failures the cluster will tolerate afterwards.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { ClusterState, MemberState } from "../cluster-state.ts";
+import type { ListedMember } from "../../../src/server/ui/status.ts";
+import type { ClusterState } from "../cluster-state.ts";
 import { Dialog } from "../dialog.tsx";
 import { findLeader } from "../headline.ts";
 import type { MemberCalls } from "../member-calls.ts";
@@ -10,7 +11,7 @@ import { Tolerance } from "./tolerance.tsx";
 interface MemberActionsProps {
   readonly calls: MemberCalls;
   readonly state: ClusterState;
-  readonly member: MemberState;
+  readonly member: ListedMember;
   readonly close: () => void;
 }
 

@@ -2,10 +2,12 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { MemberLabel } from "../../shared/member-label.tsx";
-import type { ClusterState, MemberState } from "../cluster-state.ts";
+import type { ListedMember } from "../../../src/server/ui/status.ts";
+import type { ClusterState } from "../cluster-state.ts";
 import { findLeader, lagOf } from "../headline.ts";
 import type { MemberCalls } from "../member-calls.ts";
 import { ago, count, short, size } from "../numbers.ts";
+import { lanesOf } from "./lanes.ts";
 import { MemberActions } from "./member-actions.tsx";
 
 const SPARK_SECONDS = 60;
@@ -22,6 +24,11 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
   const { members } = state;
   const [selectedId, setSelectedId] = useState<string>();
   const leader = findLeader(members);
+  const lanes = lanesOf(state, now);
+  const lastSeen = ({ id }: ListedMember): string => {
+    const at = lanes.get(id)?.findLast(({ role }) => role !== DOWN)?.to;
+    return at === undefined ? "" : `Last seen ${ago(now - at)}.`;
+  };
   const chosen = members.find(({ id }) => id === selectedId);
   return (
     <>
@@ -59,7 +66,7 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
                   <StatusCells member={member} leader={leader} state={state} />
                 ) : (
                   <td colSpan={4} class="silent">
-                    {state.isOutdated ? outdatedText(member, now) : noReportText(member, now)}
+                    {state.isOutdated ? `Its current state is unknown. ${lastSeen(member)}` : noReportText(member, lastSeen(member))}
                   </td>
                 )}
               </tr>
@@ -74,7 +81,7 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
   );
 }
 
-function Label({ member, isOutdated }: { readonly member: MemberState; readonly isOutdated: boolean }): JSX.Element {
+function Label({ member, isOutdated }: { readonly member: ListedMember; readonly isOutdated: boolean }): JSX.Element {
   const { name, isUp, figures, isLearner } = member;
   if (name === "")
     return (
@@ -101,8 +108,8 @@ function StatusCells({
   leader,
   state,
 }: {
-  readonly member: MemberState;
-  readonly leader: MemberState | undefined;
+  readonly member: ListedMember;
+  readonly leader: ListedMember | undefined;
   readonly state: ClusterState;
 }): JSX.Element {
   const lag = lagOf(figures, leader);
@@ -131,17 +138,11 @@ function firstAddress(urls: readonly string[]): string {
   return (urls[0] ?? "").replace(/^https?:\/\//, "");
 }
 
-function outdatedText({ heardAt }: MemberState, now: number): string {
-  const seen = heardAt === undefined ? "" : ` Last seen ${ago(now - heardAt)}.`;
-  return `Its current state is unknown.${seen}`;
-}
-
-function noReportText({ name, isUp, heardAt, clientUrls, peerUrls }: MemberState, now: number): string {
+function noReportText({ name, isUp, clientUrls, peerUrls }: ListedMember, lastSeen: string): string {
   if (isUp) return "This member is up, but its version does not report details.";
   const address = firstAddress(clientUrls) || firstAddress(peerUrls);
   if (name === "") return `This member was added but has not started yet. Its address is ${address}.`;
-  const seen = heardAt === undefined ? `Expected at ${address}.` : `Last seen ${ago(now - heardAt)} at ${address}.`;
-  return `${seen} The member catches up automatically when it reconnects.`;
+  return `${lastSeen} Expected at ${address}. The member catches up automatically when it reconnects.`;
 }
 
 /** A sparkline of the last minute's sync latencies. Seconds without a sync are drawn as zero. */

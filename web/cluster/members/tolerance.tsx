@@ -1,10 +1,11 @@
 // How many failures the cluster tolerates before and after a membership change, given which members are up.
 import type { JSX } from "preact";
-import type { MemberState } from "../cluster-state.ts";
-import { failuresText, toleratedFailures } from "../headline.ts";
+import type { ListedMember } from "../../../src/server/ui/status.ts";
+import { toleratedFailures } from "../cluster-state.ts";
+import { failuresText } from "../headline.ts";
 import { pluralize } from "../numbers.ts";
 
-type Voters = readonly Pick<MemberState, "isUp">[];
+type Voters = readonly Pick<ListedMember, "isUp">[];
 
 interface ToleranceProps {
   readonly before: Voters;
