@@ -3,6 +3,8 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { Backup, BackupDownload } from "./backup.tsx";
 import type { ClusterState } from "./cluster-state.ts";
+import { Dialog } from "./dialog.tsx";
+import { errorText } from "./error-text.ts";
 import { CallError, type MemberCalls } from "./member-calls.ts";
 import { AddMember, StartMember } from "./members/add-member.tsx";
 
@@ -72,15 +74,21 @@ function TraceButton({ calls }: Pick<ActionsProps, "calls">): JSX.Element {
     try {
       const file = URL.createObjectURL(await calls.trace());
       window.open(`trace.html?${new URLSearchParams({ file })}`);
-      setProblem("");
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      setProblem(error.message);
+      setProblem(errorText(error.message));
     }
   };
   return (
-    <button type="button" class="button" onClick={open}>
-      {problem || "Open the last 30 s as a trace"}
-    </button>
+    <>
+      <button type="button" class="button" onClick={open}>
+        Open the last 30 s as a trace
+      </button>
+      {problem !== "" && (
+        <Dialog title="The trace could not be loaded" close={() => setProblem("")}>
+          <p class="problem">{problem}</p>
+        </Dialog>
+      )}
+    </>
   );
 }

@@ -20,6 +20,7 @@ import { usePolled } from "./use-polled.ts";
 
 const SHORTCUTS: ShortcutList = [
   ["/", "search"],
+  ["Enter", "open the key in the search field, even if it was deleted"],
   ["↑ ↓", "move through a list, or from the search field to the keys"],
   ["Home End", "first and last row"],
   ["Tab", "leave a list"],
@@ -72,9 +73,11 @@ function Cluster({ calls, answer, state, now, signOut }: ClusterProps): JSX.Elem
   const isAnswering = !state.isOutdated;
   const { first, second } = isAnswering ? headlineOf(members, { pauses, now }) : unresponsiveHeadline(state, now);
   const hasMajority = isAnswering && isMajorityUp(members);
-  const isWritable = answer.isWritable && hasMajority;
+  const self = members.find(({ id }) => id === answer.self);
+  const acceptsWrites = answer.isWritable && !self?.isLearner;
+  const isWritable = acceptsWrites && hasMajority;
   const isRoot = rights?.isRoot === true;
-  const access = accessSummary(members, { isAnswering, isWritable: answer.isWritable, rights });
+  const access = accessSummary(members, { isAnswering, isWritable: acceptsWrites, rights });
   const facts = [pluralize(members.length, "member"), access, calls.user].filter((fact) => fact !== undefined);
   return (
     <>
@@ -104,7 +107,7 @@ function Cluster({ calls, answer, state, now, signOut }: ClusterProps): JSX.Elem
           <Data
             calls={calls}
             rights={rights}
-            revision={members.find(({ id }) => id === answer.self)?.figures?.revision ?? 0}
+            revision={self?.figures?.revision ?? 0}
             isWritable={isWritable}
             isAnswering={isAnswering}
             hasMajority={hasMajority}

@@ -62,16 +62,16 @@ export function Data({ calls, rights, revision, isWritable, isAnswering, hasMajo
         search={search}
         setSearch={setSearch}
       />
-      {selected === undefined ? (
-        <Live
-          calls={calls}
-          prefix={prefix}
-          revision={revision}
-          staleReason={staleReason}
-          mayWatch={mayReadPrefix(rights, prefix)}
-          select={select}
-        />
-      ) : (
+      <Live
+        calls={calls}
+        prefix={prefix}
+        revision={revision}
+        staleReason={staleReason}
+        mayWatch={mayReadPrefix(rights, prefix)}
+        isHidden={selected !== undefined}
+        select={select}
+      />
+      {selected !== undefined && (
         <History
           key={selected}
           calls={calls}

@@ -27,12 +27,14 @@ export interface DialogProps {
   readonly action?: DialogAction;
   /** A second action, which the Enter key in a field does not trigger. */
   readonly alternative?: DialogAction | undefined;
+  /** Whether the user has typed something. Escape and leaving the page then need a confirmation. */
+  readonly hasDraft?: boolean;
   /** Settings that are shown beside the buttons. */
   readonly settings?: ComponentChildren;
   readonly children: ComponentChildren;
 }
 
-export function Dialog({ title, close, action, alternative, settings, children }: DialogProps): JSX.Element {
+export function Dialog({ title, close, action, alternative, hasDraft, settings, children }: DialogProps): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
   const [problem, setProblem] = useState("");
   const [isPending, setPending] = useState(false);
@@ -49,6 +51,12 @@ export function Dialog({ title, close, action, alternative, settings, children }
       if (previousFocus instanceof HTMLElement) previousFocus.focus();
     };
   }, [isHidden]);
+  useLayoutEffect(() => {
+    if (!hasDraft) return undefined;
+    const askBeforeLeaving = (event: Event): void => event.preventDefault();
+    addEventListener("beforeunload", askBeforeLeaving);
+    return () => removeEventListener("beforeunload", askBeforeLeaving);
+  }, [hasDraft]);
   const perform = async (chosen: DialogAction | undefined): Promise<void> => {
     if (chosen === undefined || isPending) return;
     // The fields are disabled while the request is pending, so they cannot keep the focus.
@@ -69,7 +77,7 @@ export function Dialog({ title, close, action, alternative, settings, children }
     const dialog = element.current;
     if (!dialog?.isConnected || dialog.open || isHidden) return;
     // Browsers ignore `preventDefault` for a repeated Escape.
-    if (isPending) dialog.showModal();
+    if (isPending || (hasDraft && !confirm("Discard what you have typed?"))) dialog.showModal();
     else close();
   };
   const submit = (event: SubmitEvent): void => {

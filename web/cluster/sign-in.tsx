@@ -25,7 +25,10 @@ export function SignIn({ calls, done }: SignInProps): JSX.Element {
     const form = new FormData(event.currentTarget as HTMLFormElement);
     setSubmitting(true);
     try {
+      const { session } = calls;
       await calls.signIn(String(form.get("name")), String(form.get("password")));
+      // The URL names the key that the previous user had selected.
+      if (calls.session !== session) history.replaceState(undefined, "", "#");
       await done();
     } catch (error) {
       if (!(error instanceof CallError)) throw error;

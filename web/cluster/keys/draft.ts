@@ -39,12 +39,9 @@ export function bytesOfDraft({ text, notation }: Draft): Bytes {
   return bytesOf(notation === "crlf" ? text.replaceAll("\n", "\r\n") : text);
 }
 
-/** Reads the escape sequences in a text draft as the bytes that they stand for. */
-export function decodedDraftOf({ text, notation }: Draft): Draft {
-  return {
-    text: escapeCarriageReturns(notation === "crlf" ? text.replaceAll("\n", "\r\n") : text),
-    notation: "escaped",
-  };
+/** Replaces each \xNN in a text draft with its byte. Other backslashes, as in C:\temp, stay as they are. */
+export function decodedDraftOf(draft: Draft): Draft {
+  return escapedDraftOf(bytesOfDraft(draft).replace(/\\x[0-9a-fA-F]{2}/g, unescaped));
 }
 
 /**

@@ -94,6 +94,7 @@ export function History({
       {problem !== undefined && (
         <p class="problem">{history === undefined ? problem : `This may be out of date: ${problem}`}</p>
       )}
+      {history === undefined && problem === undefined && <p class="value-shown quiet">Reading</p>}
       {history !== undefined && newest === undefined && <p class="value-shown quiet">This key doesn't exist.</p>}
       {versions.length > 1 && <Slider versions={versions} shown={shown} show={show} />}
       {shown !== undefined && <ValueView value={value} form={form} />}
@@ -125,7 +126,7 @@ export function History({
   );
 }
 
-/** A line of revisions, with a mark for each version. */
+/** A line with a mark for each version. The marks are evenly spaced, because a restore skips trillions of revisions. */
 function Slider({
   versions,
   shown,
@@ -136,15 +137,14 @@ function Slider({
   readonly show: (version: Version | undefined) => void;
 }): JSX.Element {
   const line = useRef<HTMLDivElement>(null);
-  const [first, last] = [versions[0]?.revision ?? 0, versions.at(-1)?.revision ?? 1];
-  const trackFraction = ({ revision }: Version): number => (revision - first) / Math.max(1, last - first);
+  const last = versions.length - 1;
   const index = shown === undefined ? -1 : versions.indexOf(shown);
+  const moveTo = (to: number): void => show(versions[Math.min(last, Math.max(0, to))]);
   const drag = (event: PointerEvent): void => {
     const box = line.current?.getBoundingClientRect();
     if (box === undefined || event.buttons === 0) return;
     const fraction = (event.clientX - box.left) / box.width;
-    const distance = (version: Version): number => Math.abs(trackFraction(version) - fraction);
-    show(versions.reduce((nearest, version) => (distance(version) < distance(nearest) ? version : nearest)));
+    moveTo(Math.round(fraction * last));
   };
   const pressed = (event: KeyboardEvent): void => {
     const to = {
@@ -153,11 +153,11 @@ function Slider({
       ArrowRight: index + 1,
       ArrowUp: index + 1,
       Home: 0,
-      End: versions.length - 1,
+      End: last,
     }[event.key];
     if (to === undefined) return;
     event.preventDefault();
-    show(versions[Math.min(versions.length - 1, Math.max(0, to))]);
+    moveTo(to);
   };
   return (
     <div
@@ -166,7 +166,7 @@ function Slider({
       tabIndex={0}
       aria-label="Revision"
       aria-valuemin={0}
-      aria-valuemax={versions.length - 1}
+      aria-valuemax={last}
       aria-valuenow={index}
       aria-valuetext={`revision ${count(shown?.revision ?? 0)}, version ${index + 1} of ${versions.length}`}
       onKeyDown={pressed}
@@ -177,10 +177,10 @@ function Slider({
       onPointerMove={drag}
     >
       <div class="track" ref={line}>
-        {versions.map((version) => (
-          <i key={version.revision} style={{ left: `${trackFraction(version) * 100}%` }} />
+        {versions.map((version, place) => (
+          <i key={version.revision} style={{ left: `${(place / last) * 100}%` }} />
         ))}
-        {shown !== undefined && <b style={{ left: `${trackFraction(shown) * 100}%` }} />}
+        {shown !== undefined && <b style={{ left: `${(index / last) * 100}%` }} />}
       </div>
     </div>
   );

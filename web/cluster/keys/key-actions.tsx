@@ -46,14 +46,16 @@ export function Edit(props: KeyDialogProps & { readonly from: Bytes; readonly sa
       title={`Save ${titleOf(name)}`}
       close={close}
       action={{ label: "Save", run: saveOver(original), isDisabled }}
-      alternative={conflict && { label: replaced ? "Overwrite" : "Create again", run: saveOver(replaced), isDisabled }}
+      alternative={conflict && { label: replaced ? "Overwrite" : "Create without a lease", run: saveOver(replaced), isDisabled }}
+      hasDraft={editor.isChanged}
       settings={<FormatChoice editor={editor} />}
     >
       <ValueField editor={editor} rows={conflict === undefined ? 10 : 5} autofocus />
       <p class="changes">
         <Changes before={replaced?.value} after={value} same="no change" />
       </p>
-      {conflict === undefined ? <Condition original={original} /> : <ConflictView conflict={conflict} />}
+      {conflict !== undefined && <ConflictView conflict={conflict} />}
+      <Condition replaced={replaced} hadLease={hasLease(original)} />
       {needsConfirmation && (
         <>
           <p class="problem" role="status">
@@ -73,15 +75,27 @@ export function Edit(props: KeyDialogProps & { readonly from: Bytes; readonly sa
   );
 }
 
-function Condition({ original }: { readonly original: KeyValue | undefined }): JSX.Element {
+interface ConditionProps {
+  readonly replaced: KeyValue | undefined;
+  /** Whether the key had a lease when the dialog was opened. */
+  readonly hadLease: boolean;
+}
+
+function Condition({ replaced, hadLease }: ConditionProps): JSX.Element {
+  const losesLease = hadLease && !hasLease(replaced);
   return (
-    <p class="quiet">
-      {original === undefined
+    <p class={losesLease ? "problem" : "quiet"}>
+      {replaced === undefined
         ? "The key is created without a lease, and only if it still doesn't exist."
-        : `The value is saved only if the key has not changed since revision ${count(original.modRevision)}.`}
-      {original !== undefined && original.lease !== "0" && " The key keeps its lease."}
+        : `The value is saved only if the key has not changed since revision ${count(replaced.modRevision)}.`}
+      {hasLease(replaced) && " The key keeps its lease."}
+      {losesLease && " The key had a lease when you opened it, but will now never expire."}
     </p>
   );
+}
+
+function hasLease(kv: KeyValue | undefined): boolean {
+  return kv !== undefined && kv.lease !== "0";
 }
 
 export function Delete({ calls, name, current, close }: KeyDialogProps): JSX.Element {

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Rights } from "../../../src/server/ui/status.ts";
-import type { Bytes } from "../bytes.ts";
+import { type Bytes, prefixEnd } from "../bytes.ts";
 import { errorText } from "../error-text.ts";
 import { useButtonList } from "../focus.ts";
 import { type Leases, timeLeft } from "../leases.ts";
@@ -38,17 +38,26 @@ interface KeysProps {
 export function Keys(props: KeysProps): JSX.Element {
   const { calls, rights, revision, create, selected, select, leases, listedLeaseIds, now, search, setSearch } = props;
   const root = unescaped(search);
-  const { levels, open, close } = useLevels(permittedKeys(calls, rights), root, revision);
+  const reader = permittedKeys(calls, rights);
+  const { levels, open, close } = useLevels(reader, root, revision);
   const field = useRef<HTMLInputElement>(null);
   useSearchShortcut(field);
   const list = useButtonList<HTMLTableSectionElement>(() => field.current?.focus());
-  const enterList = (event: KeyboardEvent): void => {
+  // The list may not have loaded yet. If the request fails, the key's panel shows the error.
+  const openMatch = async (): Promise<void> => {
+    const found = await reader.range({ from: root, to: prefixEnd(root), limit: 1, keysOnly: true }).catch(() => undefined);
+    select(found?.count === 1 ? found.kvs[0]?.key : root);
+  };
+  const onSearchKey = (event: KeyboardEvent): void => {
+    if (event.key === "Enter" && root !== "") void openMatch();
     if (event.key !== "ArrowDown") return;
     event.preventDefault();
     list.ref.current?.querySelector("button")?.focus();
   };
   const top = levels.get(root);
-  const isEmpty = top !== undefined && !(top instanceof CallError) && top.rows.length === 0;
+  const loaded = top instanceof CallError ? undefined : top;
+  const isEmpty = loaded?.rows.length === 0;
+  const mayBeDeleted = root !== "" && loaded?.rows.every((row) => row.type !== "key" || row.key !== root);
   const isWhole = mayReadPrefix(rights, root);
   const listedLeases = new Set<string>();
   const leaseTtlText = (id = "0"): string => {
@@ -114,14 +123,13 @@ export function Keys(props: KeysProps): JSX.Element {
           autocapitalize="none"
           value={search}
           onInput={({ currentTarget }) => setSearch(currentTarget.value)}
-          onKeyDown={enterList}
+          onKeyDown={onSearchKey}
         />
         <span class="quiet">
-          {top !== undefined &&
-            !(top instanceof CallError) &&
+          {loaded !== undefined &&
             (isWhole
-              ? `${pluralize(top.count, "key")} at revision ${count(top.revision)}`
-              : `${pluralize(top.count, "key")} that you can read`)}
+              ? `${pluralize(loaded.count, "key")} at revision ${count(loaded.revision)}`
+              : `${pluralize(loaded.count, "key")} that you can read`)}
         </span>
         {create !== undefined && (
           <button type="button" class="plain" onClick={create}>
@@ -150,6 +158,13 @@ export function Keys(props: KeysProps): JSX.Element {
             <tbody {...list}>{rows}</tbody>
           </table>
         </div>
+      )}
+      {mayBeDeleted && (
+        <p>
+          <button type="button" class="button" onClick={() => select(root)}>
+            Show the history of this exact key
+          </button>
+        </p>
       )}
     </div>
   );

@@ -1,6 +1,6 @@
 // The live changes of all keys with a prefix.
 import type { JSX } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { Bytes } from "../bytes.ts";
 import { useButtonList } from "../focus.ts";
 import type { MemberCalls } from "../member-calls.ts";
@@ -22,15 +22,18 @@ interface LiveProps {
   readonly staleReason: string | undefined;
   /** The user may read every key with the prefix. */
   readonly mayWatch: boolean;
+  /** While a key is open, the watch is disconnected. It catches up afterwards. */
+  readonly isHidden: boolean;
   readonly select: (key: Bytes) => void;
 }
 
-export function Live({ calls, prefix, revision, staleReason, mayWatch, select }: LiveProps): JSX.Element {
+export function Live({ calls, prefix, revision, staleReason, mayWatch, isHidden, select }: LiveProps): JSX.Element | null {
   const [isWanted, setOn] = useState(false);
   const isOn = isWanted && mayWatch;
   const list = useButtonList<HTMLOListElement>();
   const watch = useMemo(() => (isOn ? new PrefixWatch(calls, prefix, revision) : undefined), [isOn, prefix]);
-  const { events, total, missed, aheadAt = 0, problem = staleReason } = useChanges(watch, staleReason);
+  const { events, total, missed, aheadAt = 0, problem = staleReason } = useChanges(isHidden ? undefined : watch, staleReason);
+  if (isHidden) return null;
   const where = prefix === "" ? "all keys" : formatKey(truncateBytes(prefix, 28));
   return (
     <div class="history">
@@ -93,7 +96,7 @@ export function Live({ calls, prefix, revision, staleReason, mayWatch, select }:
 /** Runs the watch. It reconnects when `staleReason` changes, because a connection can break unnoticed. */
 function useChanges(watch: PrefixWatch | undefined, staleReason: string | undefined): PrefixChanges {
   const [changes, setChanges] = useState(NO_CHANGES);
-  useEffect(() => {
+  useLayoutEffect(() => {
     setChanges(watch?.changes ?? NO_CHANGES);
     if (watch === undefined) return undefined;
     const timer = setInterval(() => setChanges(watch.changes), SHOW_EVERY_MS);

@@ -37,6 +37,7 @@ export function NewKey({ calls, rights, prefix, close, select }: NewKeyProps): J
       close={close}
       action={{ label: "Create", run: saveOver(undefined), isDisabled: key === "" || !isPermitted }}
       alternative={conflict && { label: "Overwrite", run: saveOver(conflict.found) }}
+      hasDraft={editor.isChanged || name !== prefix}
       settings={<FormatChoice editor={editor} />}
     >
       <label>

@@ -25,21 +25,16 @@ export interface Editor {
   readonly draft: Draft;
   /** The bytes that the draft stands for. */
   readonly value: Bytes;
+  readonly isChanged: boolean;
   readonly setDraft: (draft: Draft) => void;
 }
 
-/** Holds a draft. While it differs from `initial`, the browser asks before it leaves the page. */
-export function useEditor(initial: Bytes): Editor {
+/** Holds a draft. Later changes of `from` are ignored. */
+export function useEditor(from: Bytes): Editor {
+  const [initial] = useState(from);
   const [draft, setDraft] = useState(() => draftOf(initial));
   const value = useMemo(() => bytesOfDraft(draft), [draft]);
-  const isChanged = value !== initial;
-  useLayoutEffect(() => {
-    if (!isChanged) return undefined;
-    const askBeforeLeaving = (event: Event): void => event.preventDefault();
-    addEventListener("beforeunload", askBeforeLeaving);
-    return () => removeEventListener("beforeunload", askBeforeLeaving);
-  }, [isChanged]);
-  return { draft, value, setDraft };
+  return { draft, value, isChanged: value !== initial, setDraft };
 }
 
 interface ValueFieldProps {
@@ -119,7 +114,7 @@ function TextHints({ editor: { draft, setDraft } }: { readonly editor: Editor })
       {hasInvisibleCharacters(draft.text) && (
         <p>This text contains invisible characters. To see them, change the format.</p>
       )}
-      {/\\x[0-9a-f]{2}/i.test(draft.text) && (
+      {/\\x[0-9a-fA-F]{2}/.test(draft.text) && (
         <p>
           In text, \xNN is four characters.{" "}
           <button type="button" class="button" onClick={() => setDraft(decodedDraftOf(draft))}>

@@ -56,8 +56,7 @@ export function MemberActions({ calls, state, member, close }: MemberActionsProp
         {mayLead && option("lead", "Transfer leadership to this member. Writes pause briefly.")}
         {member.isLearner &&
           option("promote", "Promote this learner to a voting member. It must have caught up with the leader.")}
-        {members.length > 1 &&
-          option("remove", "Remove this member from the cluster. It cannot rejoin with its current data.")}
+        {option("remove", "Remove this member from the cluster. It cannot rejoin with its current data.")}
       </div>
       {chosen === "promote" && <Tolerance before={voters} after={[...otherVoters, member]} />}
       {chosen === "remove" && !member.isLearner && <Tolerance before={voters} after={otherVoters} />}

@@ -49,7 +49,7 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
             {members.map((member) => (
               <tr key={member.id}>
                 <th scope="row">
-                  {mayChange ? (
+                  {mayChange && members.length > 1 ? (
                     <button
                       type="button"
                       class="act"
@@ -129,7 +129,7 @@ function StatusCells({
         </div>
       </td>
       <td>{size(figures?.databaseBytes ?? 0)}</td>
-      <td class="address quiet">{firstAddress(clientUrls)}</td>
+      <td class="address quiet" title={clientUrls[0]}>{firstAddress(clientUrls)}</td>
     </>
   );
 }
