@@ -68,7 +68,10 @@ export function headlineOf(
       first,
       second: `${lagging.name} is still catching up: ${pluralize(lagOf(lagging.figures, leader), "entry").replace("entrys", "entries")} to go.`,
     };
-  return { first, second: [second, describeLeadership(leader, members, { last: pauses.at(-1), now })].filter(Boolean).join(" ") };
+  return {
+    first,
+    second: [second, describeLeadership(leader, members, { last: pauses.at(-1), now })].filter(Boolean).join(" "),
+  };
 }
 
 /** The headline while the member that serves the page does not respond. */
@@ -136,7 +139,11 @@ function alarmHeadline(members: readonly ListedMember[]): Headline | undefined {
 }
 
 /** Describes the most recent leader change, or names the current leader if its election is not on record. */
-function describeLeadership(leader: ListedMember, members: readonly ListedMember[], { last, now }: { readonly last: LeaderGap | undefined; readonly now: number }): string {
+function describeLeadership(
+  leader: ListedMember,
+  members: readonly ListedMember[],
+  { last, now }: { readonly last: LeaderGap | undefined; readonly now: number },
+): string {
   if (last?.after !== leader.id || last.term !== leader.figures?.standing.term) return `${leader.name} is the leader.`;
   const gapMs = last.to - last.from;
   const gapNote = gapMs < 100 ? "" : ` There was no leader for ${duration(gapMs)}.`;

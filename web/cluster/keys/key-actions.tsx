@@ -46,7 +46,9 @@ export function Edit(props: KeyDialogProps & { readonly from: Bytes; readonly sa
       title={`Save ${titleOf(name)}`}
       close={close}
       action={{ label: "Save", run: saveOver(original), isDisabled }}
-      alternative={conflict && { label: replaced ? "Overwrite" : "Create without a lease", run: saveOver(replaced), isDisabled }}
+      alternative={
+        conflict && { label: replaced ? "Overwrite" : "Create without a lease", run: saveOver(replaced), isDisabled }
+      }
       hasDraft={editor.isChanged}
       settings={<FormatChoice editor={editor} />}
     >

@@ -45,7 +45,9 @@ export function Keys(props: KeysProps): JSX.Element {
   const list = useButtonList<HTMLTableSectionElement>(() => field.current?.focus());
   // The list may not have loaded yet. If the request fails, the key's panel shows the error.
   const openMatch = async (): Promise<void> => {
-    const found = await reader.range({ from: root, to: prefixEnd(root), limit: 1, keysOnly: true }).catch(() => undefined);
+    const found = await reader
+      .range({ from: root, to: prefixEnd(root), limit: 1, keysOnly: true })
+      .catch(() => undefined);
     select(found?.count === 1 ? found.kvs[0]?.key : root);
   };
   const onSearchKey = (event: KeyboardEvent): void => {

@@ -27,12 +27,26 @@ interface LiveProps {
   readonly select: (key: Bytes) => void;
 }
 
-export function Live({ calls, prefix, revision, staleReason, mayWatch, isHidden, select }: LiveProps): JSX.Element | null {
+export function Live({
+  calls,
+  prefix,
+  revision,
+  staleReason,
+  mayWatch,
+  isHidden,
+  select,
+}: LiveProps): JSX.Element | null {
   const [isWanted, setOn] = useState(false);
   const isOn = isWanted && mayWatch;
   const list = useButtonList<HTMLOListElement>();
   const watch = useMemo(() => (isOn ? new PrefixWatch(calls, prefix, revision) : undefined), [isOn, prefix]);
-  const { events, total, missed, aheadAt = 0, problem = staleReason } = useChanges(isHidden ? undefined : watch, staleReason);
+  const {
+    events,
+    total,
+    missed,
+    aheadAt = 0,
+    problem = staleReason,
+  } = useChanges(isHidden ? undefined : watch, staleReason);
   if (isHidden) return null;
   const where = prefix === "" ? "all keys" : formatKey(truncateBytes(prefix, 28));
   return (

@@ -26,7 +26,12 @@ export function AddMember({ calls, state, close, added }: AddMemberProps): JSX.E
     added(startCommand(state, peerUrl));
   };
   return (
-    <Dialog title="Add a member" close={close} hasDraft={peerUrl !== ""} action={{ label: "Add", run, isDisabled: !isValid }}>
+    <Dialog
+      title="Add a member"
+      close={close}
+      hasDraft={peerUrl !== ""}
+      action={{ label: "Add", run, isDisabled: !isValid }}
+    >
       <label>
         The peer URL at which other members reach the new member
         <input

@@ -65,7 +65,10 @@ function screenReaderText({ bins, windowMs }: Bins, at: number, now: number): st
   const index = Math.min(bins.length - 2, Math.floor(((at - now + windowMs) / windowMs) * bins.length));
   const bin = bins[index];
   const { reads, writes = 0, p50, p99 } = bin ?? {};
-  const rates = reads === undefined ? "No data" : `${rateText(reads, "read", bin)} and ${rateText(writes, "write", bin)} per second`;
+  const rates =
+    reads === undefined
+      ? "No data"
+      : `${rateText(reads, "read", bin)} and ${rateText(writes, "write", bin)} per second`;
   const times = p50 === undefined || p99 === undefined ? "" : `, p50 ${short(p50)} ms, p99 ${short(p99)} ms`;
   return `The last ${pluralize(windowMs / 60_000, "minute")}. ${rates}${times}. The arrow keys move through time.`;
 }

@@ -62,7 +62,9 @@ export function aggregateBins(state: ClusterState, now: number): Bins {
       }
     }
   }
-  const uncounted = [...lanesOf(state, now).values()].flat().filter(({ isInferred, role }) => isInferred && role !== "dead");
+  const uncounted = [...lanesOf(state, now).values()]
+    .flat()
+    .filter(({ isInferred, role }) => isInferred && role !== "dead");
   const bins = Array.from({ length: binCount }, (_, bin): Bin => {
     const isKnown = hasData[bin] === 1;
     const perSecond = (sums: Float64Array) => (isKnown ? ((sums[bin] ?? 0) * 1000) / binMs : undefined);

@@ -63,7 +63,11 @@ function recordsOf(state: ClusterState, now: number): readonly MemberRecord[] {
   return state.members.flatMap(({ id, isUp }) =>
     state.runsOf(id).map(({ standings, links, heardAt }, index, runs) => {
       const to = isUp && !state.isOutdated && index === runs.length - 1 ? now : heardAt;
-      const spans = standings.map(({ at, ...rest }, place) => ({ ...rest, from: at, to: standings[place + 1]?.at ?? to }));
+      const spans = standings.map(({ at, ...rest }, place) => ({
+        ...rest,
+        from: at,
+        to: standings[place + 1]?.at ?? to,
+      }));
       return { member: id, from: standings[0]?.at ?? to, to, spans, links };
     }),
   );

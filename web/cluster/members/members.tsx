@@ -1,8 +1,8 @@
 // The table of members: role, log, disk latency and database size.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { MemberLabel } from "../../shared/member-label.tsx";
 import type { ListedMember } from "../../../src/server/ui/status.ts";
+import { MemberLabel } from "../../shared/member-label.tsx";
 import type { ClusterState } from "../cluster-state.ts";
 import { findLeader, lagOf } from "../headline.ts";
 import type { MemberCalls } from "../member-calls.ts";
@@ -66,7 +66,9 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
                   <StatusCells member={member} leader={leader} state={state} />
                 ) : (
                   <td colSpan={4} class="silent">
-                    {state.isOutdated ? `Its current state is unknown. ${lastSeen(member)}` : noReportText(member, lastSeen(member))}
+                    {state.isOutdated
+                      ? `Its current state is unknown. ${lastSeen(member)}`
+                      : noReportText(member, lastSeen(member))}
                   </td>
                 )}
               </tr>
@@ -129,7 +131,9 @@ function StatusCells({
         </div>
       </td>
       <td>{size(figures?.databaseBytes ?? 0)}</td>
-      <td class="address quiet" title={clientUrls[0]}>{firstAddress(clientUrls)}</td>
+      <td class="address quiet" title={clientUrls[0]}>
+        {firstAddress(clientUrls)}
+      </td>
     </>
   );
 }
