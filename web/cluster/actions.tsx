@@ -86,7 +86,7 @@ function TraceButton({ calls }: Pick<ActionsProps, "calls">): JSX.Element {
       </button>
       {problem !== "" && (
         <Dialog title="The trace could not be loaded" close={() => setProblem("")}>
-          <p class="problem">{problem}</p>
+          <p class="problem">The request failed: {problem}</p>
         </Dialog>
       )}
     </>

@@ -151,6 +151,7 @@ export function paintCharts(context: CanvasRenderingContext2D, palette: Palette,
     { values: bins.map(({ p99 }) => p99), name: "p99", colour: palette.ink3 },
     { values: bins.map(({ p50 }) => p50), name: "p50", colour: palette.ink },
   ];
+  const isDashed = (bin: number): boolean => [bin - 1, bin, bin + 1].some((near) => bins[near]?.isPartial);
   const at = cursor ?? now - REPORTING_LAG_MS;
   const currentBin = Math.max(
     0,
@@ -173,9 +174,8 @@ export function paintCharts(context: CanvasRenderingContext2D, palette: Palette,
     };
     const currentValues = series.map(({ values, name, colour }) => {
       const line = { scale, yOf, colour, width: colour === palette.ink ? 1.8 : 1.2 };
-      // The dashed line remains visible only where the solid line has no value.
       context.setLineDash([2, 3]);
-      paintLine(context, { ...line, values });
+      paintLine(context, { ...line, values: values.map((value, bin) => (isDashed(bin) ? value : undefined)) });
       context.setLineDash([]);
       paintLine(context, { ...line, values: values.map((value, bin) => (bins[bin]?.isPartial ? undefined : value)) });
       return { name, colour, value: values[currentBin] };
