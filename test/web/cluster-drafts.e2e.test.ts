@@ -90,7 +90,7 @@ test("a conflict shows the other value, and only that value can be overwritten",
   assert.equal(await storedBytes(client, "shared"), undefined);
 });
 
-test("Back closes the key, but keeps an open draft, and a reload asks first", { skip }, async () => {
+test("Back closes the key, but keeps an open draft, and Escape and a reload ask first", { skip }, async () => {
   await using cluster = await startWritableCluster();
   await using client = new Client({ endpoints: cluster.clientUrls });
   await client.put("opened", "old");
@@ -104,10 +104,19 @@ test("Back closes the key, but keeps an open draft, and a reload asks first", { 
   await editKey(page, "opened");
   await valueField(page).fill("draft");
   await page.goBack();
+  page.once("dialog", (confirmation) => confirmation.dismiss());
+  await Promise.all([page.waitForEvent("dialog"), page.keyboard.press("Escape")]);
+  await valueField(page).waitFor();
   const question = page.waitForEvent("dialog");
   await page.evaluate("setTimeout(() => location.reload())");
   await (await question).dismiss();
   await finishDialog(page, "Save");
   assert.equal(await storedBytes(client, "opened"), "draft");
   await noKey.waitFor();
+
+  await button(page, "New key").click();
+  await page.keyboard.type("only a name");
+  page.once("dialog", (confirmation) => confirmation.accept());
+  await Promise.all([page.waitForEvent("dialog"), page.keyboard.press("Escape")]);
+  await page.locator("dialog").waitFor({ state: "detached" });
 });

@@ -6,13 +6,20 @@ import type { Page } from "playwright-core";
 import { Client } from "../../src/client/index.ts";
 import { eventually } from "../support/eventually.ts";
 import { assertAccessible, skip } from "./browser.ts";
-import { button, startWritableCluster, useWebUi } from "./cluster-ui.ts";
+import { button, finishDialog, startWritableCluster, useWebUi } from "./cluster-ui.ts";
 
 const openUi = useWebUi();
 
 /** Resolves when the member has created the watch. */
 async function watchAllKeys(page: Page): Promise<void> {
   await Promise.all([page.waitForResponse("**/v3/watch"), button(page, "Watch all keys").click()]);
+}
+
+/** Headless browsers never hide a tab, so this does what they would. */
+async function setHidden(page: Page, value: boolean): Promise<void> {
+  await page.evaluate(`
+    Object.defineProperty(document, "hidden", { value: ${value}, configurable: true });
+    document.dispatchEvent(new Event("visibilitychange"));`);
 }
 
 /** The keys of the listed changes, oldest first, once the change of `lastKey` is listed. */
@@ -47,6 +54,54 @@ test("a killed serving leader is not shown as current, and the watch resumes wit
   await page.locator(".data .problem").first().waitFor({ state: "detached" });
 });
 
+test("leader changes that no page has seen are reported as the living members recorded them", { skip }, async () => {
+  await using cluster = await startWritableCluster(3);
+  const first = await cluster.leader();
+  const [serving, second] = [cluster.member((first + 1) % 3), cluster.member((first + 2) % 3)];
+  await using client = new Client({ endpoints: [cluster.member(first).clientUrl] });
+  const page = await openUi(serving);
+  await page.getByRole("heading", { name: /^All 3 members are up/ }).waitFor();
+  await setHidden(page, true);
+  const { id } = (await client.cluster.members()).find(({ name }) => name === second.name) ?? assert.fail();
+  await client.maintenance.moveLeader(id);
+  await client.put("key", "");
+  const killedAt = performance.now();
+  await second.kill();
+  await cluster.leader();
+  const outageMs = performance.now() - killedAt;
+  await setHidden(page, false);
+  const text = await page.getByText(`took over from ${second.name}`).innerText();
+  const [, gap = 0, unit] = /no leader for ([\d.]+) (m?s)/.exec(text) ?? [];
+  // The sentence rounds to 100 ms.
+  assert.ok(Number(gap) * (unit === "s" ? 1000 : 1) <= outageMs + 100, `${text} It took ${outageMs} ms.`);
+});
+
+test("hidden tabs leave the browser's six connections free, and catch up when they return", { skip }, async () => {
+  await using cluster = await startWritableCluster();
+  await using client = new Client({ endpoints: cluster.clientUrls });
+  await client.put("key", "old");
+  const page = await openUi(cluster.member(0));
+  await watchAllKeys(page);
+  await setHidden(page, true);
+  let tab = page;
+  for (let count = 0; count < 6; count++) {
+    [tab] = await Promise.all([page.waitForEvent("popup"), page.evaluate(`void open("./#key=${btoa("key")}")`)]);
+    await tab.locator("pre", { hasText: "old" }).waitFor();
+    await setHidden(tab, true);
+  }
+  await client.put("key", "new");
+  await setHidden(tab, false);
+  await tab.locator("pre", { hasText: "new" }).waitFor();
+  await setHidden(page, false);
+  assert.deepEqual(await watchedKeys(page, "key"), ["key"]);
+
+  // The watch also catches up after one of its keys was open.
+  await page.locator(".events button").click();
+  await client.put("meanwhile", "");
+  await button(page, "Close").click();
+  assert.deepEqual(await watchedKeys(page, "meanwhile"), ["key", "meanwhile"]);
+});
+
 test("a search that failed is repeated when the member returns with the same revision", { skip }, async () => {
   await using cluster = await startWritableCluster();
   await using client = new Client({ endpoints: cluster.clientUrls });
@@ -56,6 +111,9 @@ test("a search that failed is repeated when the member returns with the same rev
   await cluster.member(0).kill();
   await page.getByRole("searchbox").fill("want");
   await page.locator(".keys td", { hasText: "this member is not responding" }).waitFor();
+  await button(page, "Open the last 30 s as a trace").click();
+  await page.getByRole("dialog").getByText("this member is not responding").waitFor();
+  await finishDialog(page, "Close");
   await cluster.startMembers();
   await button(page, "wanted").waitFor();
 });

@@ -347,7 +347,7 @@ async function pressUntilApplied(page: Page, button: string): Promise<boolean> {
 }
 
 async function closeDialog(page: Page): Promise<void> {
-  await page.keyboard.press("Escape");
+  await page.getByRole("dialog").getByRole("button", { name: "Cancel" }).click();
   await page.getByRole("dialog").waitFor({ state: "detached" });
 }
 

@@ -60,7 +60,7 @@ test("a draft survives an invalid token, but is never shown to another user", { 
   await valueField(page).fill("private");
   await invalidateToken();
   await signIn(page, "root");
-  await button(page, "Edit").waitFor();
+  await page.getByRole("heading", { name: "No key is selected" }).waitFor();
   assert.equal(await page.locator("textarea").count(), 0);
 });
 

@@ -17,13 +17,15 @@ import {
 } from "./cluster-ui.ts";
 import { arbitraryBytes, generatedValue } from "./generated-values.ts";
 
+const REQUEST_BYTES_MAX = 10_000;
+
 const openUi = useWebUi();
 let cluster: Cluster;
 let client: Client;
 
 before(async () => {
   if (skip !== false) return;
-  cluster = await startWritableCluster();
+  cluster = await startWritableCluster(1, [`--max-request-bytes=${REQUEST_BYTES_MAX}`]);
   client = new Client({ endpoints: cluster.clientUrls });
 });
 after(async () => {
@@ -61,6 +63,44 @@ test("the user chooses between text and escaped bytes, and sees the size", { ski
   assert.ok(await page.getByRole("radio", { name: "Text" }).isDisabled());
   await finishDialog(page, "Save");
   assert.equal(await storedBytes(client, "typed"), "\x00\xff\x01");
+});
+
+test("decoding \\xNN leaves other backslashes alone, and an oversized value is explained", { skip }, async () => {
+  const page = await openUi(cluster.member(0));
+  await startNewKey(page, "path");
+  await valueField(page).fill("C:\\temp\\new\\x00");
+  await button(page, "Decode it as one byte").click();
+  await finishDialog(page, "Create");
+  assert.equal(await storedBytes(client, "path"), "C:\\temp\\new\0");
+  await startNewKey(page, "large");
+  await valueField(page).fill("x".repeat(REQUEST_BYTES_MAX));
+  await button(page, "Create").click();
+  await page.getByText("The value is larger than the member's --max-request-bytes.").waitFor();
+});
+
+test("a key whose lease ended during an edit becomes permanent only by choice", { skip }, async () => {
+  const { id } = await client.grantLease(3600);
+  await client.put("leased", "old", { lease: id });
+  const page = await openUi(cluster.member(0));
+  await editKey(page, "leased");
+  await client.revokeLease(id);
+  await button(page, "Save").click();
+  await page.getByText("The key had a lease when you opened it, but will now never expire.").waitFor();
+  await assertAccessible(page);
+  assert.equal(await storedBytes(client, "leased"), undefined);
+  await finishDialog(page, "Create without a lease");
+  assert.equal(await storedBytes(client, "leased"), "old");
+});
+
+test("the search opens its only match, and finds the history of a deleted key", { skip }, async () => {
+  for (const key of ["gone", "gone-not"]) await client.put(key, `was ${key}`);
+  await client.delete("gone");
+  const page = await openUi(cluster.member(0));
+  await page.getByRole("searchbox").fill("gone");
+  await page.keyboard.press("Enter");
+  await page.getByRole("heading", { name: "gone-not" }).waitFor();
+  await button(page, "Show the history of this exact key").press("Enter");
+  await page.locator(".versions li", { hasText: /was gone$/ }).waitFor();
 });
 
 test("pasted line endings are stored as they were copied", { skip }, async () => {

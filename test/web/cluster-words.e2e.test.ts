@@ -1,19 +1,20 @@
 // Tests the web UI's headline, value diffs and key tree without a browser.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { RoleChange } from "../../src/server/ui/status.ts";
+import type { ListedMember, RoleChange } from "../../src/server/ui/status.ts";
 import { bytesOf, prefixEnd } from "../../web/cluster/bytes.ts";
-import { ClusterState, type MemberState } from "../../web/cluster/cluster-state.ts";
+import { ClusterState } from "../../web/cluster/cluster-state.ts";
 import { headlineOf } from "../../web/cluster/headline.ts";
 import { changesBetween } from "../../web/cluster/keys/difference.ts";
 import { readLevel } from "../../web/cluster/keys/key-tree.ts";
 import { mayChange, mayReadPrefix, permittedKeys } from "../../web/cluster/keys/rights.ts";
 import type { KeyValue, MemberCalls, RangeQuery } from "../../web/cluster/member-calls.ts";
-import { leaderGapsOf } from "../../web/cluster/members/lanes.ts";
+import { aggregateBins } from "../../web/cluster/members/charts.ts";
+import { lanesOf, leaderGapsOf } from "../../web/cluster/members/lanes.ts";
 
 /** "L" is a leader, "F" a follower, "l" a learner, and "-" is unreachable. */
-function statesOf(members: string): readonly MemberState[] {
-  return Array.from(members, (letter, place): MemberState => {
+function statesOf(members: string): readonly ListedMember[] {
+  return Array.from(members, (letter, place): ListedMember => {
     const role: RoleChange["role"] = letter === "L" ? "leader" : "follower";
     const figures = {
       now: 0,
@@ -34,7 +35,7 @@ function statesOf(members: string): readonly MemberState[] {
     };
     const urls = { clientUrls: [], peerUrls: [] };
     const name = `m${place + 1}`;
-    return { id: name, name, ...urls, isLearner: letter === "l", isUp: letter !== "-", figures, heardAt: 0 };
+    return { id: name, name, ...urls, isLearner: letter === "l", isUp: letter !== "-", figures };
   });
 }
 
@@ -42,11 +43,90 @@ function said(members: string): string {
   return headlineOf(statesOf(members), { pauses: [], now: 0 }).first;
 }
 
-test("losing contact with the leader that serves the page is not shown as a time without a leader", () => {
+/** From this second on, a member knew this term and leader. */
+type Standing = readonly [second: number, term: number, leader?: string];
+
+interface Report {
+  readonly standings: readonly Standing[];
+  /** The second in which the member lost its link to m2. */
+  readonly lostM2?: number;
+}
+
+/** Adds a response to the state. A member without a report is down. */
+function poll(state: ClusterState, second: number, reports: readonly (Report | undefined)[]): void {
+  const members = statesOf("FFF").map(({ figures, ...member }, place): ListedMember => {
+    const report = reports[place];
+    if (report === undefined || figures === undefined) return { ...member, isUp: false };
+    const standings = report.standings.map(([at, term, leader]): RoleChange => {
+      return { at: at * 1000, term, leader, role: leader === member.id ? "leader" : "follower" };
+    });
+    const links = report.lostM2 === undefined ? [] : [{ at: report.lostM2 * 1000, member: "m2", isConnected: false }];
+    const standing = standings.at(-1) ?? assert.fail();
+    return {
+      ...member,
+      figures: { ...figures, now: second * 1000, run: `${standings[0]?.at}`, standing, standings, links },
+    };
+  });
+  state.add({ self: "m1", isWritable: true, hasGateway: true, members }, second * 1000);
+}
+
+/** A page that was last visible at 1 s, when m2 was the leader. */
+function seenOnce(): ClusterState {
   const state = new ClusterState();
-  state.add({ self: "m1", isWritable: true, hasGateway: true, members: statesOf("LFF") }, 0);
+  const report: Report = { standings: [[0, 1, "m2"]] };
+  poll(state, 1, [report, report, report]);
+  return state;
+}
+
+test("losing contact with the member that serves the page is not shown as a time without a leader", () => {
+  const state = seenOnce();
   state.markOutdated();
   assert.deepEqual(leaderGapsOf(state, 5000), []);
+});
+
+test("a leader that died unobserved led for as long as the others followed it", () => {
+  const state = seenOnce();
+  // biome-ignore format: one line per record
+  const report: Report = { standings: [[0, 1, "m2"], [90, 1], [90.5, 2, "m3"]], lostM2: 91 };
+  poll(state, 100, [report, undefined, report]);
+  assert.deepEqual(leaderGapsOf(state, 100_000), [{ from: 90_000, to: 90_500, before: "m2", after: "m3", term: 2 }]);
+  const lane = lanesOf(state, 100_000).get("m2") ?? [];
+  assert.equal(lane.findLast(({ role }) => role === "leader")?.to, 90_000);
+  assert.equal(lane.find(({ role }) => role === "dead")?.from, 91_000);
+  // The bins are 2 s long, and the requests that m2 served are unknown.
+  const { bins } = aggregateBins(state, 100_000);
+  assert.deepEqual([bins.at(-20)?.isPartial, bins.at(-2)?.isPartial], [true, false]);
+});
+
+test("a period that no member has on record is unknown, and not an outage", () => {
+  const state = seenOnce();
+  // biome-ignore format: one line per record
+  const restarted: Report = { standings: [[95, 4], [96, 5, "m2"]] };
+  poll(state, 100, [restarted, restarted, restarted]);
+  const pauses = leaderGapsOf(state, 100_000);
+  assert.deepEqual(pauses, []);
+  assert.equal(headlineOf(state.members, { pauses, now: 100_000 }).second, "m2 is the leader.");
+  for (const lane of lanesOf(state, 100_000).values())
+    assert.ok(lane.every(({ from, to }) => to <= 1000 || from >= 95_000));
+});
+
+test("a member without a quorum does not claim that the others have no leader", () => {
+  const state = seenOnce();
+  // biome-ignore format: one line per record
+  const report: Report = { standings: [[0, 1, "m2"], [2, 1]] };
+  poll(state, 10, [report]);
+  assert.deepEqual(leaderGapsOf(state, 10_000), []);
+  poll(state, 11, [report, undefined, report]);
+  assert.deepEqual(
+    leaderGapsOf(state, 11_000).map(({ from, to }) => [from, to]),
+    [[2000, 11_000]],
+  );
+});
+
+test("a voter that was just added is to be started, not replaced", () => {
+  const members = statesOf("LFF-").map((member) => (member.isUp ? member : { ...member, name: "" }));
+  const { first, second } = headlineOf(members, { pauses: [], now: 0 });
+  assert.match(`${first} ${second}`, /^The new member has not started yet\..* Start the new member\./);
 });
 
 test("the headline says how many more failures the cluster tolerates", () => {
