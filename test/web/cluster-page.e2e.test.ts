@@ -215,8 +215,8 @@ test("a long list is one tab stop, and the focus survives saving, deleting and c
   await press("ArrowDown", "ArrowDown", "Enter");
   await focused("list/101");
   await page.getByRole("button", { name: "Edit", exact: true }).waitFor();
-  // The name, "Show as", Close, the value, Edit.
-  await press("Tab", "Tab", "Tab", "Tab", "Tab");
+  // The history of the exact key, the name, "Show as", Close, the value, Edit.
+  await press("Tab", "Tab", "Tab", "Tab", "Tab", "Tab");
   await focused("Edit");
   await press("Enter", "w", "Tab", "Enter");
   await focused("Edit");

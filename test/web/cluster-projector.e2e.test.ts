@@ -6,6 +6,7 @@ import type { Route } from "playwright-core";
 import { Client } from "../../src/client/index.ts";
 import type { ClusterStatus } from "../../src/server/ui/status.ts";
 import { wipe } from "../support/cluster/auto-cluster.ts";
+import { eventually } from "../support/eventually.ts";
 import { runKeelson } from "../support/run-program.ts";
 import { saveScreenshot, skip } from "./browser.ts";
 import { button, editKey, finishDialog, startWritableCluster, useWebUi, valueField } from "./cluster-ui.ts";
@@ -87,9 +88,10 @@ test("16-digit revisions, Kubernetes names and seven members fit in every window
   for (const mode of ["normal", "projector"]) {
     for (const size of WINDOWS) {
       await page.setViewportSize(size);
-      // The chart follows its column's size in the next frame.
-      await page.waitForFunction(
-        'document.querySelector("canvas").width === document.querySelector(".charts").clientWidth',
+      await eventually("the chart follows its column", () =>
+        page.evaluate<boolean>(
+          'document.querySelector("canvas").width === document.querySelector(".charts").clientWidth',
+        ),
       );
       faults.push(...(await page.evaluate<string[]>(LAYOUT_FAULTS)).map((name) => `${mode} ${size.width}: ${name}`));
     }

@@ -33,7 +33,7 @@ export function valueField(page: Page): Locator {
 
 /** Selects a listed key, and opens its editor. */
 export async function editKey(page: Page, key: string): Promise<void> {
-  await button(page, key).click();
+  await button(page.locator(".keys"), key).click();
   await page.getByRole("heading", { name: key }).waitFor();
   await button(page, "Edit").click();
 }
