@@ -9,7 +9,7 @@ import { changesBetween } from "../../web/cluster/keys/difference.ts";
 import { readLevel } from "../../web/cluster/keys/key-tree.ts";
 import { mayChange, mayReadPrefix, permittedKeys } from "../../web/cluster/keys/rights.ts";
 import type { KeyValue, MemberCalls, RangeQuery } from "../../web/cluster/member-calls.ts";
-import { aggregateBins } from "../../web/cluster/members/charts.ts";
+import { aggregateBins } from "../../web/cluster/members/bins.ts";
 import { lanesOf, leaderGapsOf } from "../../web/cluster/members/lanes.ts";
 
 /** "L" is a leader, "F" a follower, "l" a learner, and "-" is unreachable. */

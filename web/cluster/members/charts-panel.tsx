@@ -4,7 +4,8 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/ho
 import { onThemeChange, readPalette } from "../../shared/term-colour.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { pluralize, short } from "../numbers.ts";
-import { aggregateBins, type Bins, type ChartView, chartsHeightRem, paintCharts, rateText, timeAtX } from "./charts.ts";
+import { aggregateBins, type Bins } from "./bins.ts";
+import { type ChartView, chartsHeightRem, paintCharts, rateText, timeAtX } from "./charts.ts";
 
 export function Charts({ state, now }: { readonly state: ClusterState; readonly now: number }): JSX.Element {
   const canvas = useRef<HTMLCanvasElement>(null);
