@@ -91,6 +91,12 @@ function answerSteps(
   }
   if (origin === undefined) steps.push(...readSteps(recording, operation, last?.answer?.event ?? returnedEvent));
   const before = attempts.filter((attempt) => attempt !== last || last.answer === undefined).slice(-ATTEMPTS_MAX);
+  // Among other attempts, the one that succeeded needs a step too.
+  if (last?.answer !== undefined && before.length > 0) {
+    const { event, sent, row, answer } = last;
+    const outcome = answer.sent.from === sent.to ? ", which answered" : "";
+    steps.push({ event, at: sent.at, text: say`it went to ${sent.to}${outcome}`, messages: [row] });
+  }
   return [...steps, ...before.toReversed().map((attempt) => attemptStep(recording, attempt))];
 }
 
