@@ -16,6 +16,7 @@ export type TraceReadResult =
 export class TraceReader {
   #line = 0;
   #eventCount = 0;
+  #missingCount = 0;
   #at = 0;
   #run: RunEvent | undefined;
 
@@ -34,6 +35,12 @@ export class TraceReader {
     return this.#eventCount;
   }
 
+  /** Describes the events that a keyframe or the index has counted, but that the file lacks. Undefined if none. */
+  get gap(): string | undefined {
+    const count = this.#missingCount;
+    return count === 0 ? undefined : `${count} ${count === 1 ? "event is" : "events are"} missing from the trace`;
+  }
+
   /** Continues at a keyframe, whose line is the next one to be read. */
   seek({ at, events }: { readonly at: number; readonly events: number }): void {
     this.#at = at;
@@ -50,9 +57,11 @@ export class TraceReader {
       case "skip":
         return parsed.at === undefined ? { kind: "skip" } : (this.#advance(parsed.at) ?? this.#skipEvent());
       case "keyframe":
-        return this.#advance(parsed.keyframe.at) ?? parsed;
-      case "index":
-        return this.#advance(parsed.index.at) ?? parsed;
+      case "index": {
+        const { at, events } = parsed.kind === "index" ? parsed.index : parsed.keyframe;
+        this.#missingCount = Math.max(this.#missingCount, events - this.#eventCount);
+        return this.#advance(at) ?? parsed;
+      }
       case "event":
         return this.#readEvent(parsed.event);
     }

@@ -131,6 +131,15 @@ test("a truncated trace is read up to its last complete line", async () => {
   assert.ok(read.length > events.length / 4 && read.length < events.length);
 });
 
+test("a trace from which lines were removed is read, with a warning", async () => {
+  const shortened = path.join(directory, "shortened.jsonl");
+  writeFileSync(shortened, readFileSync(plain, "utf8").split("\n").toSpliced(100, 50).join("\n"));
+  const warnings: string[] = [];
+  const read = await itemsOf(shortened, { warn: (warning) => warnings.push(warning) });
+  assert.equal(read.filter(({ kind }) => kind === "event").length, events.length - 50);
+  assert.deepEqual(warnings, [`${shortened}: 50 events are missing from the trace`]);
+});
+
 function isEmptyOrWhole(line: string): boolean {
   return line === "" || isWhole(line) || line.endsWith("]}");
 }

@@ -118,6 +118,7 @@ class TraceParser {
       throw error instanceof InputError ? new ConfigError(`${this.#file}: ${error.message}`) : error;
     }
     if (this.#reader.run === undefined) throw new ConfigError(`${this.#file}:1: not a trace: it is empty`);
+    if (this.#reader.gap !== undefined) this.#warn(`${this.#file}: ${this.#reader.gap}`);
   }
 
   #parseLines(lines: readonly string[]): readonly TraceItem[] {
