@@ -34,7 +34,7 @@ test("time labels are rounded only as far as they remain distinct", () => {
   assert.deepEqual(timeTexts([0.00011, 0.00012, 1 / 3]), ["0.00011", "0.00012", "0.33333"]);
 });
 
-test("a value is reported as never written only if no operation could have written it", () => {
+test("a value is reported as never written, or its write as failed, only if nothing else could have written it", () => {
   const remarkOf = (...calls: readonly object[]): string | undefined => {
     const timed = calls.map((call, place) => ({
       process: "a",
@@ -55,4 +55,8 @@ test("a value is reported as never written only if no operation could have writt
   assert.equal(remarkOf(write("a"), get("b"), write("b")), undefined);
   assert.equal(remarkOf(write("a"), get("b"), { f: "cas", value: ["a", "b"] }), undefined);
   assert.equal(remarkOf(write("a"), { f: "append", value: "b" }, write("c"), get("ab")), undefined);
+  const failed = { ...write("b"), outcome: "fail" };
+  assert.equal(remarkOf(write("a"), failed, get("b")), 'the write of "b" by a (line 2) is recorded as failed');
+  assert.equal(remarkOf(write("b"), write("a"), failed, get("b")), undefined);
+  assert.equal(remarkOf(write("a"), { ...failed, key: "other" }, get("b")), undefined);
 });

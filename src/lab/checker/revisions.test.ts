@@ -59,6 +59,17 @@ test("a revision older than one returned before the call is a violation, even fo
   assert.match(result.violations[0]?.explanation ?? "", /its revision 4 is older than 5/);
 });
 
+test("the legal order before a stale revision has the earlier operations, and not the stale one", () => {
+  const [first, stale] = [put("a", 0, { revision: 9007199254740991 }), put("b", 2, { revision: 3 })];
+  const result = check(first, stale, put("c", 4, { revision: 4 }));
+  assert.ok(result.verdict === "not-linearizable");
+  assert.equal(result.violations[0]?.blocked, stale);
+  assert.deepEqual(
+    result.violations[0]?.prefix.map(({ operation }) => operation),
+    [first],
+  );
+});
+
 test("two mutations of a key with the same revision are a violation", () => {
   assert.equal(check(put("a", 0, { revision: 1 }), put("b", 0, { revision: 1 })).verdict, "not-linearizable");
 });

@@ -72,7 +72,13 @@ export function checkRevisions<Input, Output>(
     const found = stale.get(candidate) ?? replayed.failure;
     if (found === undefined) legal.push({ part, machine, order: replayed.order });
     else if (candidate.hasOpenMutation && !stale.has(candidate)) undecided.push(part);
-    else violations.push({ part, machine, order: replayed.order, ...found });
+    else
+      violations.push({
+        part,
+        machine,
+        order: orderBefore(candidate, stale.get(candidate)) ?? replayed.order,
+        ...found,
+      });
   }
   return { legal, violations, undecided, steps };
 }
@@ -129,6 +135,17 @@ function firstStaleResponses<Input, Output>(
     stale.set(part, { blocked: index, reason });
   }
   return stale;
+}
+
+/** Replays the operations that were called before a stale one. Its old revision would place it among them. */
+function orderBefore(
+  part: VersionedPart<unknown, unknown>,
+  stale: Failure | undefined,
+): readonly PlacedOperation[] | undefined {
+  const blocked = stale && part.operations.find(({ index }) => index === stale.blocked);
+  if (blocked === undefined) return undefined;
+  return replay({ ...part, operations: part.operations.filter(({ invokedAt }) => invokedAt < blocked.invokedAt) })
+    .order;
 }
 
 /** Replays a part in revision order. `mutations` holds the operations that created a revision. */

@@ -1,4 +1,5 @@
 // The values of cells, and their text forms.
+import { crc32c, encodeText } from "../../../base/index.ts";
 
 /** A value of a register or key. Depending on the model, undefined represents a cell that was never written. */
 export type CellValue = string | number | boolean | null | undefined | readonly CellValue[];
@@ -39,9 +40,11 @@ export function formatValue(value: CellValue, isWithinEdn = false): string {
   return notation === "edn-set" ? `#{${items.join(" ")}}` : `[${items.join(isEdn ? " " : ",")}]`;
 }
 
-/** Formats a value for explanations, and truncates it if it is long. */
+/** Formats a value for explanations. A long value loses its middle, so a checksum tells similar values apart. */
 export function describeValue(value: CellValue): string {
   if (value === undefined) return "nothing";
   const text = formatValue(value);
-  return text.length <= 48 ? text : `${text.slice(0, 40)}..." (${text.length} characters)`;
+  if (text.length <= 64) return text;
+  const checksum = crc32c(encodeText(text)).toString(16).padStart(8, "0");
+  return `${text.slice(0, 20)}...${text.slice(-12)} (${text.length} characters, CRC ${checksum})`;
 }

@@ -9,7 +9,7 @@ import type { HistoryWarning } from "../formats/warnings.ts";
 import type { Operation } from "../history.ts";
 import type { Model } from "../model.ts";
 import { byKey } from "../models/by-key.ts";
-import type { CellValue } from "../models/cell-value.ts";
+import { type CellValue, describeValue } from "../models/cell-value.ts";
 import { counterModel } from "../models/counter.ts";
 import { keyValueModel } from "../models/key-value.ts";
 import { mutexModel } from "../models/mutex.ts";
@@ -31,7 +31,7 @@ import {
   storeOperation,
   transactionOperation,
 } from "./operations.ts";
-import { remarkOn } from "./remarks.ts";
+import { failedWriteOf, remarkOn } from "./remarks.ts";
 import { unusedValues } from "./unused-values.ts";
 import { isList, type ModelName, requireSupported, resolveVerbs } from "./verbs.ts";
 
@@ -190,7 +190,19 @@ function withRemarks(
     // Other remarks concern the operations on all keys, which would be too slow for every violation.
     const operations = isQueue ? ofKey.get(blocked) : index === 0 ? all : undefined;
     const remark = operations && remarkOn(isLocated ? blocked : undefined, { ...facts, operations });
-    return remark === undefined ? violation : { ...violation, remark, explanation: `${explanation}\n${remark}` };
+    if (remark === undefined) return violation;
+    // The check ignores failed operations, but the timeline must show the one that the remark names.
+    const failed = failedWriteOf(blocked, { ...facts, operations: all });
+    const named = failed && {
+      operation: failed.recorded,
+      description: `${failed.recorded.name}(${describeValue(failed.input)}) -> failed`,
+    };
+    return {
+      ...violation,
+      operations: violation.operations.concat(named ?? []),
+      remark,
+      explanation: `${explanation}\n${remark}`,
+    };
   });
 }
 

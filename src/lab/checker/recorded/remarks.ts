@@ -1,6 +1,6 @@
-// Simple facts behind a violation: a value that no operation wrote, that a set holds twice, or that a queue lost.
+// Simple facts behind a violation: a value that no write stored, that a set holds twice, or that a queue lost.
 import type { RecordedOperation } from "../formats/history-event.ts";
-import { type CellValue, formatValue } from "../models/cell-value.ts";
+import { type CellValue, describeValue, formatValue } from "../models/cell-value.ts";
 import type { KeyedOperation } from "./keys.ts";
 import { isList, type ModelName } from "./verbs.ts";
 
@@ -22,7 +22,24 @@ export function remarkOn(blocked: RecordedOperation | undefined, evidence: Evide
   }
   if (operation?.verb !== "read") return undefined;
   if (model === "set") return repeatedElement(operation.output);
-  return SCALAR_MODELS.includes(model) ? unwrittenValue(operation.output, evidence) : undefined;
+  if (!SCALAR_MODELS.includes(model)) return undefined;
+  const failed = failedWriteOf(blocked, evidence)?.recorded;
+  if (failed === undefined) return unwrittenValue(operation.output, evidence);
+  return `the write of ${describeValue(operation.output)} by ${failed.process} (line ${failed.line}) is recorded as failed`;
+}
+
+/** Returns the last write of the value that `blocked` read, if every write of that value to its key has failed. */
+export function failedWriteOf(blocked: RecordedOperation | undefined, evidence: Evidence): KeyedOperation | undefined {
+  const { model, operations, initial } = evidence;
+  const read = SCALAR_MODELS.includes(model) ? operations.find(({ recorded }) => recorded === blocked) : undefined;
+  if (read?.verb !== "read") return undefined;
+  const [key, value] = [JSON.stringify(read.key), formatValue(read.output)];
+  const writes = operations.filter(({ verb, input, key: other }) => {
+    const written = verb === "cas" && isList(input) ? input.at(-1) : input;
+    return verb !== "read" && JSON.stringify(other) === key && (verb === "append" || formatValue(written) === value);
+  });
+  if (value === formatValue(initial) || writes.some(({ recorded }) => recorded.outcome !== "fail")) return undefined;
+  return writes.findLast(({ verb, recorded }) => verb !== "append" && recorded.invokedAt <= (blocked?.returnedAt ?? 0));
 }
 
 const SCALAR_MODELS: readonly ModelName[] = ["register", "cas-register", "key-value"];
@@ -38,7 +55,7 @@ function unwrittenValue(value: CellValue, { operations, initial }: Evidence): st
   const changes = operations.filter(({ verb }) => verb !== "read");
   // Appends make values that no argument mentions.
   const mayBeWritten = mentions(initial) || changes.some(({ verb, input }) => verb === "append" || mentions(input));
-  return mayBeWritten ? undefined : `no operation ever wrote ${JSON.stringify(value)}`;
+  return mayBeWritten ? undefined : `no operation ever wrote ${describeValue(value)}`;
 }
 
 function repeatedElement(elements: CellValue): string | undefined {

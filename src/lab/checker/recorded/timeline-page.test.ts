@@ -21,8 +21,8 @@ test("the timeline page has a bar for each operation, from its call to its retur
   assert.deepEqual(
     bars.map((bar) => bar.slice(1)),
     [
-      ["placed", "grid-row:1;grid-column:2/4", "<b>1</b> write(1)"],
-      ["blocked", "grid-row:2;grid-column:4/6", "read() -&gt; 7"],
+      ["placed", "grid-row:2;grid-column:2/4", "<b>1</b> write(1)"],
+      ["blocked", "grid-row:1;grid-column:4/6", "read() -&gt; 7"],
       ["other open", "grid-row:3;grid-column:6/8", "write(2) -&gt; unknown"],
     ],
   );

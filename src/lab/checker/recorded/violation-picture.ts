@@ -2,7 +2,7 @@
 // includes the longest legal order.
 
 import type { RecordedOperation } from "../formats/history-event.ts";
-import type { RecordedCheckResult, RecordedViolation } from "./check-recorded.ts";
+import type { RecordedFacts, RecordedViolation } from "./check-recorded.ts";
 import type { ModelName } from "./verbs.ts";
 
 /** An operation in the timeline. `from` and `to` are columns rather than times, so long pauses take no space. */
@@ -27,6 +27,8 @@ export interface ViolationPicture
   readonly model: ModelName;
   /** How many operations the whole history has. */
   readonly historyLength: number;
+  /** The other parts that are not linearizable. */
+  readonly otherParts: readonly string[];
 }
 
 /** The rows and columns of a violation's operations, and its legal order. */
@@ -55,10 +57,21 @@ const ORDER_MAX = 200;
 /** A violation as the data that the trace viewer draws. */
 export function pictureOf(
   violation: RecordedViolation,
-  { model, operations: historyLength }: Pick<Extract<RecordedCheckResult, { model: unknown }>, "model" | "operations">,
+  result: Pick<RecordedFacts, "model" | "operations"> & { readonly violations?: readonly RecordedViolation[] },
 ): ViolationPicture {
   const { part, reason, remark, initialState } = violation;
-  return { model, historyLength, part, reason, ...(remark && { remark }), initialState, ...placementOf(violation) };
+  const { model, operations: historyLength, violations = [] } = result;
+  const otherParts = violations.map((other) => other.part).filter((name) => name !== part);
+  return {
+    model,
+    historyLength,
+    otherParts,
+    part,
+    reason,
+    ...(remark && { remark }),
+    initialState,
+    ...placementOf(violation),
+  };
 }
 
 /** Places the operations around the blocked one. A violation that was not located has nothing to show. */
@@ -77,6 +90,7 @@ export function placementOf(
   const { rows, rowOf } = assignRows(
     shown.map(({ operation }) => operation),
     columnOf,
+    blocked.process,
   );
   const operations = shown.map(({ operation, description }): PicturedOperation => {
     const { process, invokedAt, returnedAt, line, returnLine } = operation;
@@ -133,11 +147,12 @@ function columnsByTime(operations: readonly RecordedOperation[]): ReadonlyMap<nu
 
 /**
  * Assigns each operation to the first free row of its process, so that no two overlap. Operations that never return are
- * assigned last.
+ * assigned last. `topProcess` gets the first rows, which are visible without scrolling.
  */
 function assignRows(
   operations: readonly RecordedOperation[],
   columnOf: ReadonlyMap<number, number>,
+  topProcess: string,
 ): { readonly rows: readonly string[]; readonly rowOf: ReadonlyMap<RecordedOperation, number> } {
   const lanes = new Map<string, { end: number; readonly operations: RecordedOperation[] }[]>();
   const isOpen = ({ returnedAt }: RecordedOperation): boolean => returnedAt === undefined;
@@ -156,7 +171,7 @@ function assignRows(
   }
   const rows: string[] = [];
   const rowOf = new Map<RecordedOperation, number>();
-  for (const process of [...lanes.keys()].sort(compareProcesses)) {
+  for (const process of new Set([topProcess, ...[...lanes.keys()].sort(compareProcesses)])) {
     for (const lane of lanes.get(process) ?? []) {
       const row = rows.push(process) - 1;
       for (const operation of lane.operations) rowOf.set(operation, row);
