@@ -51,7 +51,7 @@ test("the viewer names a file of another kind, and offers to choose another file
     [path.join(ROOT, "package.json"), /is another kind of JSON file/],
     [fileWith("new.jsonl", traceText(TRACE_VERSION + 1)), /is a trace of a newer Keelson.*Upgrade Keelson/],
     [fileWith("headless.jsonl", '{"type":"heal","at":1}\n'), /its first line must be the run line/],
-    [history, /^stale\.jsonl is a history, not a trace\. Check it with: keelson check stale\.jsonl$/],
+    [history, /^stale\.jsonl is a history, not a trace\. Check it with: keelson check stale\.jsonl --html /],
   ] as const) {
     await page.getByLabel("Trace files").setInputFiles(file);
     await page.getByRole("alert").filter({ hasText: expected }).waitFor();

@@ -251,7 +251,7 @@ test("two runs are compared at their first difference, even if one ends early", 
   const shared = elected().events.length + 1;
   await title(page, "3 runs: 3 without a verdict");
   await page.getByRole("button", { name: "one.jsonl" }).click();
-  await page.getByRole("combobox", { name: "Compare with" }).selectOption("1");
+  await page.getByRole("combobox", { name: "Compare with" }).press("ArrowDown");
   await title(page, "The runs diverge at 2.000 s");
   await page.getByText(`Until then, their ${shared} events are the same.`).waitFor();
   const eventOf = (name: string) =>
@@ -482,6 +482,49 @@ test("`keelson check --html` writes a page that shows the non-linearizable opera
   await page.getByRole("region", { name: "Operations" }).getByText("write(1)").click();
   await page.getByRole("heading", { name: "write(1) by <b>a</b>" }).waitFor();
   assert.deepEqual(asked, [pathToFileURL(saved).href]);
+});
+
+test("the violation page opens at its headline, and shows a failed write and other failing keys", {
+  skip,
+}, async () => {
+  const history = path.join(directory, "crowd.jsonl");
+  const long = (middle: number): string => `${"x".repeat(100)}${middle}${"x".repeat(100)}`;
+  const calls = [
+    ...Array.from({ length: 24 }, (_, at) => ({
+      process: at,
+      f: "put",
+      key: "a",
+      value: long(at % 9),
+      call: at,
+      return: at + 30,
+    })),
+    { process: 3, f: "put", key: "a", value: long(9), call: 60, return: 61, outcome: "fail" },
+    { process: 24, f: "get", key: "a", output: long(9), call: 62, return: 63 },
+    ...Array.from({ length: 30 }, (_, at) => ({
+      process: 0,
+      f: "get",
+      key: "b",
+      output: "v",
+      call: 70 + at,
+      return: 70.5 + at,
+    })),
+  ];
+  writeFileSync(history, calls.map((call) => JSON.stringify(call)).join("\n"));
+  const saved = path.join(directory, "crowd.html");
+  assert.equal((await runKeelson(["check", history, "--html", saved])).status, 1);
+  const page = await newPage({ viewport: LAPTOP });
+  await page.goto(pathToFileURL(saved).href);
+  await title(page, /by process 24 cannot be linearized/);
+  assert.equal(await page.evaluate("scrollY"), 0);
+  await assertOnFirstScreen(page, '[data-state="misfit"]');
+  assert.match(
+    (await page.locator(".headline").textContent()) ?? "",
+    /by 3 \(line 25\) is recorded as failed.*Also not linearizable: key "b"/,
+  );
+  const labels = await page.locator(".operation span").allTextContents();
+  assert.equal(new Set(labels.filter((label) => label.startsWith('put("a"'))).size, 9);
+  assert.equal(labels.filter((label) => label.endsWith("failed")).length, 1);
+  await saveScreenshot(page, "trace-violation-crowd");
 });
 
 test("the page of `keelson check --html` says if a limit ended the search for the operation", { skip }, async () => {

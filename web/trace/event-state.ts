@@ -1,6 +1,6 @@
 // Determines which state the viewer shows for an event, and what it explains by default.
-import type { Question, Recording, RoleState } from "../../src/lab/explain/index.ts";
-import type { TraceNodeId } from "../../src/lab/trace/index.ts";
+import type { Question, Recording, RoleState, TracedOperation } from "../../src/lab/explain/index.ts";
+import type { TraceEvent, TraceNodeId } from "../../src/lab/trace/index.ts";
 
 /**
  * Returns the last of the consecutive events that share the member and timestamp of `event`. The page shows the state
@@ -42,6 +42,27 @@ export function electionsOf(recording: Recording): ReadonlySet<number> {
     return unpaused.filter(({ role }, index) => role === "leader" && unpaused[index - 1]?.role !== "leader");
   });
   return new Set(events.map(({ event }) => event));
+}
+
+/** Returns the number of the event that sent a delivered or dropped message. Undefined for other events. */
+export function sendEventOf({ messages }: Recording, end: TraceEvent): number | undefined {
+  return end.type === "deliver" || end.type === "drop" ? messages.sent.values[messages.rowOf(end.id) ?? -1] : undefined;
+}
+
+/** Returns a function that finds the operation to which an event belongs: as its call, its return or a message. */
+export function operationFinder(recording: Recording): (event: number) => TracedOperation | undefined {
+  const { operations } = recording;
+  // The messages of a course run don't name their operation.
+  const bySend = new Map<number, TracedOperation>();
+  for (const operation of operations.all) {
+    for (const attempt of operation.attempts)
+      for (const { event } of [attempt, ...attempt.answers]) bySend.set(event, operation);
+  }
+  return (given) => {
+    const number = sendEventOf(recording, recording.event(given)) ?? given;
+    const event = recording.event(number);
+    return "operation" in event && event.operation !== undefined ? operations.of(event.operation) : bySend.get(number);
+  };
 }
 
 /** Chooses what to explain: a role that just changed, or else the role of the leader, a candidate or any member. */

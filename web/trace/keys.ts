@@ -73,13 +73,11 @@ export function useKeys(actions: KeyActions): void {
       }
     };
     const onKeyDown = (event: KeyboardEvent): void => {
-      const { target, key, shiftKey } = event;
+      const { key, shiftKey } = event;
       if (isBrowserShortcutOrTyping(event)) return;
       const { walk, member, zoom, reset, clear, moveMember, explain } = latest.current;
       const goal = GOALS[key.toLowerCase()];
       const direction = shiftKey ? -1 : 1;
-      // Enter and Space must still activate a focused button or link.
-      const isOnButton = target instanceof HTMLButtonElement || target instanceof HTMLAnchorElement;
       if (goal !== undefined) walk({ goal, direction });
       else if (key === "ArrowRight" || key === "ArrowLeft") {
         walk({ goal: "event", direction: key === "ArrowRight" ? 1 : -1, member: shiftKey ? member : undefined });
@@ -88,8 +86,8 @@ export function useKeys(actions: KeyActions): void {
       else if (key === "-" || key === "−") zoom(ZOOM_FACTOR);
       else if (key === "0") reset();
       else if (key === "Escape") clear();
-      else if (key === "Enter" && !isOnButton) explain();
-      else if (key === " " && !isOnButton) togglePlay();
+      else if (key === "Enter") explain();
+      else if (key === " ") togglePlay();
       else return;
       event.preventDefault();
     };
@@ -101,7 +99,10 @@ export function useKeys(actions: KeyActions): void {
   }, []);
 }
 
-/** Whether the key press is a browser shortcut or text input, and so must not trigger a page shortcut. */
-export function isBrowserShortcutOrTyping({ ctrlKey, metaKey, altKey, target }: KeyboardEvent): boolean {
-  return ctrlKey || metaKey || altKey || target instanceof HTMLInputElement || target instanceof HTMLTextAreaElement;
+/** Whether the key press belongs to the browser or to the focused control, and so must not trigger a page shortcut. */
+export function isBrowserShortcutOrTyping({ ctrlKey, metaKey, altKey, key, target }: KeyboardEvent): boolean {
+  const owners = key === "Enter" || key === " " ? `${FIELDS}, button, a, summary` : FIELDS;
+  return ctrlKey || metaKey || altKey || (target instanceof Element && target.matches(owners));
 }
+
+const FIELDS = "input, textarea, select";

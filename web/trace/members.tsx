@@ -1,5 +1,5 @@
 // The column left of the lanes: the event stepper, the members' labels, and the number of visible operations.
-import type { JSX } from "preact";
+import type { CSSProperties, JSX } from "preact";
 import type { Recording } from "../../src/lab/explain/index.ts";
 import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 import { roleOrLearner } from "../shared/learners.ts";
@@ -39,6 +39,7 @@ export function Members(props: MembersProps): JSX.Element {
           type="button"
           class="lane-label"
           key={replica}
+          title={replica}
           aria-pressed={chosenMember === replica}
           onClick={() => onPick(replica)}
         >
@@ -57,6 +58,11 @@ export function Members(props: MembersProps): JSX.Element {
       )}
     </div>
   );
+}
+
+/** Returns the style that widens the column of labels for long names. */
+export function labelsWidth(names: readonly string[]): CSSProperties {
+  return { "--name-length": Math.max(0, ...names.map(({ length }) => length)) };
 }
 
 /**

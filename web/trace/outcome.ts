@@ -4,10 +4,11 @@ import type { Progress } from "./read/read-trace.ts";
 import type { Source } from "./read/source.ts";
 
 /** Returns a name such as "crash-3, seed 1", or the file name if the trace has not provided one. */
-export function runName({ run }: Recording, source: Source): string {
-  const title = run === undefined || run.name === "simulate" ? "" : run.name;
-  const seed = run === undefined || run.seed === "" ? "" : `seed ${run.seed}`;
-  return [title, seed].filter((part) => part !== "").join(", ") || source.name;
+export function runName({ run, isCourseStep }: Recording, source: Source): string {
+  // A step's seed ends with the name of its attempt, as in "1/elect-2".
+  const step = isCourseStep ? /^(.*)\/(.+)$/.exec(run?.seed ?? "") : null;
+  const [, seed = run?.seed, name = run?.name] = step ?? [];
+  return [name !== "simulate" && name, seed && `seed ${seed}`].filter(Boolean).join(", ") || source.name;
 }
 
 /** Diagnoses the run, or returns undefined while loading. A partial trace can prove a failure, but not a pass. */

@@ -142,10 +142,12 @@ function OpenRun({
   const [found, setFound] = useState<SearchResult>();
   const [isSaving, setSaving] = useState(false);
   const [saveProblem, setSaveProblem] = useState<string>();
+  const content = reading?.progress.content;
   const save = (): void => {
+    if (content === undefined) return;
     setSaving(true);
     setSaveProblem(undefined);
-    saveAsPage(source)
+    saveAsPage(source.name, content)
       .catch((error: Error) => setSaveProblem(error.message))
       .finally(() => setSaving(false));
   };
@@ -180,7 +182,7 @@ function OpenRun({
           <input
             ref={searchInput}
             type="search"
-            placeholder="member, type, term, key"
+            placeholder="member, type, term, key, ID"
             value={query}
             onInput={(event) => setQuery(event.currentTarget.value)}
             onKeyDown={(event) => {
@@ -190,7 +192,12 @@ function OpenRun({
           />
           {found !== undefined && <output>{found.count.toLocaleString("en")}</output>}
         </label>
-        <button type="button" class="button" disabled={isSaving || isUnreadable} onClick={save}>
+        <button
+          type="button"
+          class="button"
+          disabled={isSaving || isUnreadable || content === undefined}
+          onClick={save}
+        >
           {isSaving ? "Saving" : "Save as HTML"}
         </button>
       </TopBar>

@@ -1,27 +1,24 @@
 // "Save as HTML": the page with its trace as one file.
 import { savedPage } from "../../src/lab/trace/index.ts";
-import { chunksOf, isGzip } from "../shared/gunzip.ts";
-import type { Source } from "./read/source.ts";
+import { isGzip } from "../shared/gunzip.ts";
 
 /** scripts/build-site.ts wraps this whole script in this function. */
 declare const keelsonPage: () => void;
 
-/** Downloads a self-contained page that shows the trace. */
-export async function saveAsPage(source: Source): Promise<void> {
-  const chunks: BlobPart[] = [];
-  for await (const chunk of chunksOf((await source.open()).stream)) chunks.push(chunk.slice());
-  const file = new Blob(chunks);
+/** Downloads a self-contained page that shows a trace, which is plain or gzipped. */
+export async function saveAsPage(name: string, content: readonly Uint8Array[]): Promise<void> {
+  const file = new Blob(content.map((chunk) => chunk.slice()));
   const isPacked = isGzip(new Uint8Array(await file.slice(0, 2).arrayBuffer()));
   const packed = isPacked ? file : await new Response(file.stream().pipeThrough(new CompressionStream("gzip"))).blob();
   const page = savedPage({
-    name: source.name,
+    name,
     kind: "trace",
     content: await base64Of(packed),
     script: `(${keelsonPage})()`,
   });
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob([page], { type: "text/html" }));
-  link.download = `${source.name.replace(/(?:\/trace)?(?:\.jsonl?)?(?:\.gz)?$/, "")}.html`;
+  link.download = `${name.replace(/(?:\/trace)?(?:\.jsonl?)?(?:\.gz)?$/, "")}.html`;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }

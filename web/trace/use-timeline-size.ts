@@ -5,6 +5,8 @@ import type { TimelineHeights } from "./paint/timeline.ts";
 
 const LANE = { least: 42, most: 110 };
 const CLIENTS_HEIGHT_MIN = 90;
+/** Up to this width, narrow.css puts the side panel below the timeline. */
+const NARROW_REM = 56;
 
 export interface Needs {
   readonly members: number;
@@ -29,7 +31,12 @@ export function useTimelineSize(
       const top = (element.current?.getBoundingClientRect().top ?? 0) + scrollY;
       const unit = Number.parseFloat(getComputedStyle(document.documentElement).fontSize) / 16;
       const width = (element.current?.querySelector(".timeline")?.clientWidth ?? 0) / unit;
-      const next = { height: innerHeight - top, width, unit, isNarrow: innerWidth <= 760 };
+      const next = {
+        height: innerHeight - top,
+        width,
+        unit,
+        isNarrow: document.body.clientWidth <= NARROW_REM * 16 * unit,
+      };
       setViewport((before) => (JSON.stringify(before) === JSON.stringify(next) ? before : next));
     };
     measure();

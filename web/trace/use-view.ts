@@ -5,33 +5,20 @@ import type { TraceNodeId } from "../../src/lab/trace/index.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
 import { lastSimultaneousEvent } from "./event-state.ts";
 import { useKeys } from "./keys.ts";
-import { readLink, unrecognizedParts, useEnteredLink, writeLink } from "./link.ts";
+import { knownWhy, type Link, readLink, unrecognizedParts, useEnteredLink, writeLink } from "./link.ts";
 import { MessageIndex } from "./search/message-index.ts";
 import { clampRange, closeUpRange, including, nextEvent, type SeekOptions } from "./search/navigation.ts";
 import type { Target } from "./timeline.tsx";
 import type { LoadedTrace } from "./use-reading.ts";
 
-export interface View {
-  /** The visible time range, or undefined for the whole run. */
-  readonly range?: TimeRange;
-  /** The cursor: right after this event. */
-  readonly event?: number;
-  /** What to explain about the selection. By default, the page explains how the leader was elected. */
-  readonly question?: Question;
-  readonly member?: TraceNodeId;
-  /** The row of the message selected in the diagnosis view. Selecting it doesn't leave that view. */
-  readonly message?: number;
-  /** Set while the cursor is at a step of the diagnosis, which then stays beside the timeline. */
-  readonly isAtDiagnosisStep?: boolean;
+export interface View extends Link {
   /** The height of the client area in px, after the user has expanded it. */
   readonly clientsHeight?: number;
 }
 
-type Explained = Pick<View, "question" | "isAtDiagnosisStep">;
-
 export interface ViewActions {
-  /** Moves the cursor. `explained` says what to explain there, instead of the event itself. */
-  readonly goTo: (event: number, explained?: Explained) => void;
+  /** Moves the cursor. `why` says what to explain there, instead of the event itself. */
+  readonly goTo: (event: number, why?: View["why"]) => void;
   readonly walk: (walk: SeekOptions) => void;
   readonly setRange: (range: TimeRange) => void;
   readonly pick: (target: Target) => void;
@@ -77,46 +64,44 @@ export function useView({ reading, members, whole, found, cause }: ViewOptions):
   const event = Math.min(view.event ?? (isAtCause ? cause : eventCount), recording.eventCount);
   const range = view.range ?? whole;
 
-  const goTo = (to: number, explained?: Explained): void => {
+  const goTo = (to: number, why?: View["why"]): void => {
     const { at } = recording.event(to);
-    setView(({ question: _, message: __, isAtDiagnosisStep: ___, ...before }) => {
+    setView((before) => {
       const isWide = before.range === undefined || before.range.to - before.range.from > (whole.to - whole.from) / 2;
       const zoomedRange = isWide && recording.messages.count > 200 ? closeUpRange(recording, index, at) : before.range;
       const shown = zoomedRange === undefined ? undefined : clampRange(whole, including(zoomedRange, at));
-      return { ...before, event: to, ...(shown !== undefined && { range: shown }), ...explained };
+      return { ...before, event: to, ...(shown !== undefined && { range: shown }), why };
     });
   };
   const walk = (options: SeekOptions): void => {
-    const from = view.event ?? (options.direction === 1 ? 0 : eventCount + 1);
-    const to = nextEvent(recording, from, { found, ...options });
+    const after = (from: number): number | undefined => nextEvent(recording, from, { found, ...options });
+    const isForward = options.direction === 1;
+    const end = isForward ? 0 : eventCount + 1;
+    // Without a cursor, single steps start at what is shown: the cause, or the edge of the visible range.
+    const edge = view.range && (isForward ? recording.eventAt(range.from) : recording.eventAt(range.to) + 1);
+    const shown = isAtCause ? cause : edge;
+    const from = view.event ?? (options.goal === "event" ? shown : undefined) ?? end;
+    // A search wraps around.
+    const to = after(from) ?? (found && options.goal === "event" ? after(end) : undefined);
     if (to !== undefined) goTo(to);
   };
   const setRange = (to: TimeRange): void => setView((before) => ({ ...before, range: clampRange(whole, to) }));
   const ask = (question: Question, member?: TraceNodeId): void =>
-    setView(({ isAtDiagnosisStep: _, ...before }) => ({
-      ...before,
-      event,
-      question,
-      ...(member !== undefined && { member }),
-    }));
+    setView((before) => ({ ...before, event, why: question, ...(member !== undefined && { member }) }));
   const pick = (target: Target): void => {
     if (target.kind === "more") setView((before) => ({ ...before, clientsHeight: target.clientsHeight }));
-    else if (target.kind === "message" && isAtCause) setView({ message: target.row });
     else if (target.kind === "message") {
       const sent = recording.messages.sent.values[target.row] ?? 1;
-      goTo(sent, { question: { kind: "event", event: sent } });
+      // Selecting a message doesn't leave the diagnosis view.
+      if (isAtCause) setView({ why: { kind: "event", event: sent } });
+      else goTo(sent, { kind: "event", event: sent });
     } else if (target.kind === "operation") {
-      const { invoked, event: begun, returnedEvent } = target.operation;
-      goTo(returnedEvent ?? begun, { question: { kind: "operation", operation: invoked.operation } });
+      goTo(target.operation.returnedEvent ?? target.operation.event);
     } else {
       const { member, ms } = target;
       const at = nextEvent(recording, recording.eventAt(ms) + 1, { goal: "event", direction: -1 }) ?? 1;
       // Only the cursor moves; the range is unchanged.
-      setView(({ question: _, isAtDiagnosisStep: __, ...before }) => ({
-        ...before,
-        event: at,
-        ...(member !== undefined && { member }),
-      }));
+      setView((before) => ({ ...before, event: at, why: undefined, ...(member !== undefined && { member }) }));
     }
   };
 
@@ -144,11 +129,11 @@ export function useView({ reading, members, whole, found, cause }: ViewOptions):
   useEffect(() => writeLink(view), [view]);
   // If a link has an event but no range, zoom in on that event.
   useEffect(() => {
-    if (progress.state !== "reading" && view.event !== undefined && view.range === undefined) goTo(event);
+    if (progress.state !== "reading" && view.event !== undefined && view.range === undefined) goTo(event, view.why);
   }, [progress.state, entered]);
   const unrecognized = progress.state === "reading" ? [] : unrecognizedParts(entered.hash, recording);
   return {
-    view,
+    view: { ...view, why: knownWhy(view.why, recording) },
     event,
     isAtCause,
     index,

@@ -5,6 +5,7 @@ import {
   type Explanation,
   type OrderSummary,
   plainText,
+  type Question,
   type Recording,
   seconds,
   story,
@@ -13,8 +14,8 @@ import {
 import type { Palette } from "../shared/term-colour.ts";
 import type { TimeRange } from "../shared/timeline/time-scale.ts";
 import { describeEvent, messageRowAt, plainLine } from "./event-line.ts";
-import { defaultQuestion, lastSimultaneousEvent } from "./event-state.ts";
-import { Members, visibleReplicas } from "./members.tsx";
+import { defaultQuestion, lastSimultaneousEvent, operationFinder } from "./event-state.ts";
+import { labelsWidth, Members, visibleReplicas } from "./members.tsx";
 import { diagnosisOf } from "./outcome.ts";
 import type { Highlight } from "./paint/arrows.ts";
 import type { Panel } from "./paint/timeline.ts";
@@ -74,13 +75,21 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
   const isOverview = !hasCursor && scene === undefined && recording.messages.count >= MANY_MESSAGES;
   const stateEvent = lastSimultaneousEvent(recording, isDiagnosisShown ? scene.event : event);
   const state = useMemo(() => recording.stateAfter(stateEvent), [recording, stateEvent, eventCount]);
-  const question = view.question ?? defaultQuestion(recording, event);
+  const operationOf = useMemo(
+    () => (hasCursor ? operationFinder(recording) : undefined),
+    [recording, eventCount, hasCursor],
+  );
+  const operation = event < 1 ? undefined : operationOf?.(event)?.invoked.operation;
+  const asked = view.why === "diagnosis" ? undefined : view.why;
+  const question: Question | undefined =
+    asked ?? (operation === undefined ? defaultQuestion(recording, event) : { kind: "operation", operation });
   const answer = useMemo(
     () => (isOverview || question === undefined ? undefined : why(recording, question)),
     [recording, isRead, isOverview, JSON.stringify(question)],
   );
   const highlights = new Map(isDiagnosisShown ? scene.highlights : highlightsOf(hasCursor ? answer : undefined));
-  const selected = view.message ?? (hasCursor ? messageRowAt(recording, event) : undefined);
+  const selectedEvent = hasCursor ? event : asked?.kind === "event" && asked.event;
+  const selected = selectedEvent ? messageRowAt(recording, selectedEvent) : undefined;
   if (selected !== undefined && !highlights.has(selected)) highlights.set(selected, { isBroken: false });
 
   const grid = useRef<HTMLDivElement>(null);
@@ -115,7 +124,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
       recording={recording}
       failureStory={failureStory}
       causes={diagnosis?.causes ?? []}
-      goTo={(step) => actions.goTo(step, { isAtDiagnosisStep: true })}
+      goTo={(step) => actions.goTo(step, "diagnosis")}
     />
   );
   let moment: ComponentProps<typeof HeadlineBar>["moment"];
@@ -123,7 +132,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
   else if (isOverview) moment = { kind: "whole" };
   else moment = { kind: "event", event: stateEvent, isChosen: hasCursor };
   return (
-    <main class="viewer">
+    <main class="viewer" style={labelsWidth(members)}>
       {unrecognized.length > 0 && (
         <p class="notice" role="alert">
           These parts of the link were not recognized: {unrecognized.join(", ")}.
@@ -180,7 +189,7 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
             highlights,
             onlyOperations,
             cursorMs: hasCursor ? recording.event(event).at : undefined,
-            selectedOperation: question?.kind === "operation" ? question.operation : undefined,
+            selectedOperation: question?.kind === "operation" ? question.operation : operation,
             brokenOperations: scene?.broken ?? NONE,
             found: found?.events,
           }}
@@ -198,9 +207,9 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
           )}
           {moment.kind === "cause" && (
             <>
-              {view.message !== undefined && (
+              {selected !== undefined && (
                 <div class="explanations picked">
-                  <MessagePanel recording={recording} row={view.message} />
+                  <MessagePanel recording={recording} row={selected} />
                   <button type="button" class="link" onClick={actions.reset}>
                     Close
                   </button>
@@ -217,16 +226,16 @@ export function Viewer({ name, reading, palette, found, runs }: ViewerProps): JS
           )}
           {moment.kind === "event" && (
             <>
-              {view.isAtDiagnosisStep === true ? diagnosisPanel : logs}
+              {view.why === "diagnosis" ? diagnosisPanel : logs}
               <Explanations
                 recording={recording}
                 event={event}
                 line={line}
                 answer={answer}
-                isAsked={view.question !== undefined}
-                goTo={(step) => actions.goTo(step, question && { question })}
+                isAsked={asked !== undefined}
+                goTo={(step) => actions.goTo(step, question)}
               />
-              {view.isAtDiagnosisStep === true && logs && <section class="named-logs">{logs}</section>}
+              {view.why === "diagnosis" && logs && <section class="named-logs">{logs}</section>}
             </>
           )}
         </div>

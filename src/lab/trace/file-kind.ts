@@ -90,7 +90,7 @@ const SIGNATURES: readonly Signature[] = [
     kind: "history",
     pattern: /^[\s[]*\{[^{}]*"(?:process|f)"\s*:|^(?!\s*\{\s*").*?:invoke\b/s,
     noun: "a history",
-    advice: "Check it with: keelson check FILE",
+    advice: "Check it with: keelson check FILE --html violation.html",
   },
   {
     kind: "other",
@@ -120,8 +120,8 @@ const SIGNATURES: readonly Signature[] = [
 const LOG: Signature = { kind: "vague", pattern: /\.log$/, noun: "a log file", advice: OPEN_RUN };
 
 /**
- * Returns a message such as "a.jsonl is a history, not a trace. Check it with: keelson check a.jsonl". Returns undefined
- * if the file is of an expected kind, or is not recognized.
+ * Returns a message such as "a.json is a report of keelson course, not a trace. Print it with: keelson merge a.json".
+ * Returns undefined if the file is of an expected kind, or is not recognized.
  */
 export function wrongKindText(
   file: { readonly name: string; readonly head: Uint8Array },

@@ -26,7 +26,7 @@ export function laneY({ top, laneHeight }: Pick<LanesLayout, "top" | "laneHeight
 }
 
 /**
- * Paints roles, terms, crashes, pauses and partitions, without clearing the canvas. Returns the boxes of the "cut off"
+ * Paints roles, terms, crashes, pauses and partitions, without clearing the canvas. Returns the boxes of their
  * labels, which other labels must avoid.
  */
 export function paintLanes(
@@ -40,7 +40,7 @@ export function paintLanes(
   context.beginPath();
   context.rect(scale.left, top, scale.width, laneHeight * members.length);
   context.clip();
-  const labelBoxes = paintPartitions(context, palette, { recording, layout, members });
+  const labelBoxes = [...paintPartitions(context, palette, { recording, layout, members })];
   for (const [laneIndex, member] of members.entries()) {
     const lane = recording.lane(member);
     const first = Math.max(0, lane.indexAt(scale.from));
@@ -48,7 +48,9 @@ export function paintLanes(
     const spans = withLearnerSpans(recording, member, lane.spans.slice(first, last + 1)).filter(
       ({ from, to }) => to >= scale.from && from <= scale.to,
     );
-    paintLane(context, palette, { spans, layout, y: laneY(layout, laneIndex), endMs: recording.endMs });
+    labelBoxes.push(
+      ...paintLane(context, palette, { spans, layout, y: laneY(layout, laneIndex), endMs: recording.endMs }),
+    );
   }
   context.restore();
   return labelBoxes;
@@ -78,7 +80,7 @@ function paintLane(
     y,
     endMs,
   }: { readonly spans: readonly LaneSpan[]; readonly layout: LanesLayout; readonly y: number; readonly endMs: number },
-): void {
+): readonly Box[] {
   const { scale } = layout;
   // Rectangles much wider than the canvas lose precision, so they are clipped just beyond its edges.
   const [low, high] = [scale.left - 20, scale.left + scale.width + 20];
@@ -97,16 +99,20 @@ function paintLane(
     if (isLine) paintLine(context, palette, { ...one, x: lineFrom, width: end - lineFrom, layout, y });
     lineFrom = end;
   }
+  const labelBoxes: Box[] = [];
   let [lastEnd, lastRole] = [Number.NEGATIVE_INFINITY, ""];
   for (const one of placed) {
     const { x, width, span } = one;
     // On a long run many short elections fall into the same few pixels.
     if (!isBar(span) || (width < 1 && x + BAR_WIDTH_MIN <= lastEnd + 1 && lastRole === span.role)) continue;
     paintBar(context, palette, { ...one, layout, y });
+    const label = paintLabel(context, palette, { ...one, layout, y });
+    if (label !== undefined) labelBoxes.push(label);
     [lastEnd, lastRole] = [x + Math.max(width, BAR_WIDTH_MIN), span.role ?? ""];
   }
   // Paint the crash markers last, so that they appear on top of the bars.
   for (const one of placed) if (isDead(one)) paintCrashMarker(context, palette, { ...one, layout, y });
+  return labelBoxes;
 }
 
 type SpanToPaint = PlacedSpan & { readonly layout: LanesLayout; readonly y: number };
@@ -169,7 +175,6 @@ function paintBar(context: CanvasRenderingContext2D, palette: Palette, item: Spa
     fillBox(context, box, { colour, radius });
     fillBox(context, inside, { colour: palette.surface, radius: Math.max(0, radius - edge) });
   }
-  if (barHeight >= LABELLED_HEIGHT_MIN) paintLabel(context, palette, { ...item, width });
 }
 
 function fillBox(
@@ -189,15 +194,15 @@ function paintLabel(
   context: CanvasRenderingContext2D,
   palette: Palette,
   { span, x, width, layout, y }: SpanToPaint,
-): void {
+): Box | undefined {
   const { scale, barHeight } = layout;
   const pad = barHeight * 0.44;
   const from = Math.max(x, scale.left);
   const availableWidth = Math.min(x + width, scale.left + scale.width) - from - pad * 1.5;
-  if (availableWidth < 10) return;
+  if (barHeight < LABELLED_HEIGHT_MIN || availableWidth < 10) return undefined;
   context.font = font({ size: Math.min(13, barHeight * 0.67), weight: 600 });
   const text = labelCandidates(span).find((label) => context.measureText(label).width <= availableWidth);
-  if (text === undefined) return;
+  if (text === undefined) return undefined;
   context.textBaseline = "middle";
   context.textAlign = "left";
   if (span.role === "candidate") {
@@ -206,6 +211,7 @@ function paintLabel(
   }
   context.fillStyle = span.role === "leader" ? palette.onSolid : colourOf(palette, span);
   context.fillText(text, from + pad, y + 0.5);
+  return { x: from + pad, y: y - barHeight / 2, width: context.measureText(text).width, height: barHeight };
 }
 
 function labelCandidates({ role, term }: LaneSpan): readonly string[] {

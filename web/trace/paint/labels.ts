@@ -1,10 +1,12 @@
-// The labels of arrows. A label takes the first free place beside its arrow, or is left out.
+// The labels of arrows. A label takes the first free place beside its arrow above the operations, or is left out.
 import type { Palette } from "../../shared/term-colour.ts";
 import { type Box, font } from "../../shared/timeline/shapes.ts";
 import { arrowLabel } from "../event-line.ts";
 import { type ArrowPath, type ArrowsPicture, arrowPathOf } from "./arrows.ts";
 
 const HEIGHT = 14;
+/** The space between the last lane and the first operation, in px. */
+const OVERHANG = 12;
 /** The copies of a broadcast that start within this many px share one label. */
 const BROADCAST_WIDTH = 40;
 
@@ -16,11 +18,13 @@ export function paintLabels(
   occupied: readonly Box[],
 ): void {
   const { recording, layout, rows, highlights, isDense } = picture;
-  const { scale } = layout;
+  const { scale, top, laneHeight, members = recording.replicas } = layout;
   const placedLabels: (Box & { readonly text: string; readonly path: ArrowPath })[] = [];
   const isFree = (box: Box): boolean =>
     box.x >= scale.left &&
     box.x + box.width <= scale.left + scale.width &&
+    box.y >= top &&
+    box.y + box.height <= top + laneHeight * members.length + OVERHANG &&
     ![...occupied, ...placedLabels].some((one) => overlap(one, box));
   context.save();
   context.textAlign = "left";
@@ -51,13 +55,14 @@ export function paintLabels(
 }
 
 /**
- * Returns candidate label positions on both sides of an arrow, near its start. Client requests prefer the left side,
- * which leaves the right side for the response.
+ * Returns candidate label positions on both sides of an arrow, near its start. Client requests are labelled near their
+ * end, and prefer the left side, which leaves the right side for the response.
  */
 function labelPositions({ fromX, fromY, toX, toY }: ArrowPath, width: number, isFromClient: boolean): readonly Box[] {
   const length = Math.abs(toY - fromY) || 1;
   return [12, 12 + HEIGHT].flatMap((distance) => {
-    const fraction = Math.min(distance / length, 0.6);
+    const part = Math.min(distance / length, 0.6);
+    const fraction = isFromClient ? 1 - part : part;
     const [x, y] = [fromX + (toX - fromX) * fraction, fromY + (toY - fromY) * fraction - HEIGHT / 2];
     const sides = [x + 5, x - 5 - width];
     return (isFromClient ? sides.toReversed() : sides).map((left) => ({ x: left, y, width, height: HEIGHT }));

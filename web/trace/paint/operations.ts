@@ -13,7 +13,7 @@ const MORE_HEIGHT = 20;
 const COLUMN = 2;
 
 /** The maximum length of a key or value: normally, and where space is short. */
-const CHARACTERS_MAX = 14;
+const CHARACTERS_MAX = 16;
 const CHARACTERS_FEW = 6;
 
 /** The typical width of an operation. */
@@ -29,11 +29,15 @@ export function operationCapacity({ height, width, unit }: { height: number; wid
 export class OperationRows {
   #rows = new Map<number, number>();
 
-  /** Returns the row of each operation, by its number. */
-  assign(visible: readonly TracedOperation[], scale: TimeScale, unit: number): ReadonlyMap<number, number> {
+  /** Returns the row of each operation, by its number. The selected operation gets a row that fits, then the broken ones. */
+  assign(
+    visible: readonly TracedOperation[],
+    { scale, unit, height, selected, broken }: Omit<OperationsPicture, "rows">,
+  ): ReadonlyMap<number, number> {
     const rows = new Map<number, number>();
     const taken: { readonly from: number; readonly to: number }[][] = [];
     const assignRow = ({ invoked, returned }: TracedOperation, keepsPreviousRow: boolean): void => {
+      if (rows.has(invoked.operation)) return;
       // Reserve space for the label, which shifts left near the right edge of the canvas.
       const labelWidth = 7 * unit * labelParts({ invoked, returned }).reduce((sum, { text }) => sum + text.length, 0);
       const from = Math.max(Math.min(xAt(scale, invoked.at), scale.left + scale.width - labelWidth), scale.left);
@@ -47,8 +51,16 @@ export class OperationRows {
       rows.set(invoked.operation, row);
       taken[row] = [...(taken[row] ?? []), { from, to }];
     };
-    for (const operation of visible) assignRow(operation, true);
-    for (const operation of visible) if (!rows.has(operation.invoked.operation)) assignRow(operation, false);
+    const first = visible.filter(({ invoked }) => invoked.operation === selected);
+    const second = visible.filter(({ invoked }) => broken.has(invoked.operation));
+    for (const { invoked } of [...first, ...second]) {
+      const bottom = rowBottom(this.#rows.get(invoked.operation) ?? 0, unit);
+      if (bottom > height - MORE_HEIGHT * unit) this.#rows.delete(invoked.operation);
+    }
+    for (const group of [first, second, visible]) {
+      for (const operation of group) assignRow(operation, true);
+      for (const operation of group) assignRow(operation, false);
+    }
     this.#rows = rows;
     return rows;
   }
@@ -73,15 +85,17 @@ export function rowY({ top, unit }: { readonly top: number; readonly unit: numbe
   return top + (row * ROW_HEIGHT + 12) * unit;
 }
 
+function rowBottom(row: number, unit: number): number {
+  return rowY({ top: 0, unit }, row) + (LABEL_OFFSET + 6) * unit;
+}
+
 /** Returns the operations whose rows fit. If some don't, space is reserved for an "N more" line. */
 export function operationsThatFit(
   operations: readonly TracedOperation[],
   { rows, height, unit }: Pick<OperationsPicture, "rows" | "height" | "unit">,
 ): readonly TracedOperation[] {
   const above = (bottom: number): readonly TracedOperation[] =>
-    operations.filter(
-      ({ invoked }) => rowY({ top: 0, unit }, rows.get(invoked.operation) ?? 0) + (LABEL_OFFSET + 6) * unit <= bottom,
-    );
+    operations.filter(({ invoked }) => rowBottom(rows.get(invoked.operation) ?? 0, unit) <= bottom);
   return above(height).length === operations.length ? operations : above(height - MORE_HEIGHT * unit);
 }
 
@@ -259,7 +273,7 @@ export function paintLatencySummary(
     else unknown[column] = (unknown[column] ?? 0) + 1;
   }
   const [maxLatency, mostUnknown] = [Math.max(...slowest, 1), Math.max(...unknown, 1)];
-  const chartHeight = Math.min(90, height * 0.55);
+  const chartHeight = Math.max(10, Math.min(90, height - 30 - 38 * unit));
   const base = top + 20 * unit + chartHeight;
   context.font = font({ size: 12 * unit });
   context.textAlign = "left";

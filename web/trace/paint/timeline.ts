@@ -165,18 +165,17 @@ function paintPanel(
   // A panel that illustrates a diagnosis step must show individual messages, however dense they are.
   const level = levelByDensity === "volume" && panel?.heading !== undefined ? "thin" : levelByDensity;
   const rows = level === "volume" ? [...highlights.keys()] : index.rowsIn(scale, found);
-  const { onlyOperations, operationIndex } = picture;
+  const { onlyOperations, operationIndex, selectedOperation: selected, brokenOperations: broken } = picture;
   const showsEachOperation =
     onlyOperations !== undefined ||
     operationIndex.count(scale) <= operationCapacity({ height: heights.clients, width: scale.width, unit });
-  const isBroken = ({ invoked }: TracedOperation): boolean => picture.brokenOperations.has(invoked.operation);
-  // Operations that break a rule come first, so that they get the upper rows.
-  const operations = (showsEachOperation ? operationIndex.operationsIn(scale) : [])
-    .filter(({ invoked }) => onlyOperations === undefined || onlyOperations.has(invoked.operation))
-    .toSorted((one, other) => Number(isBroken(other)) - Number(isBroken(one)));
-  const operationRows = showsEachOperation
-    ? (memory?.rows ?? new OperationRows()).assign(operations, scale, unit)
-    : new Map();
+  const area = { scale, unit, top: lanesEnd, height: heights.clients, selected, broken };
+  // Above the summary of many operations, only the selected one is drawn.
+  const operations = (showsEachOperation || selected !== undefined ? operationIndex.operationsIn(scale) : []).filter(
+    ({ invoked: { operation } }) =>
+      showsEachOperation ? (onlyOperations?.has(operation) ?? true) : operation === selected,
+  );
+  const operationRows = (memory?.rows ?? new OperationRows()).assign(operations, area);
   const clientY = (row: number): number | undefined => {
     const operationRow = operationRows.get(highlights.get(row)?.operation ?? recording.sendOf(row)?.operation ?? -1);
     return operationRow === undefined ? undefined : rowY({ top: lanesEnd, unit }, operationRow);
@@ -184,19 +183,20 @@ function paintPanel(
   const arrows = { recording, layout, rows, highlights, isDense: level !== "arrows", clientY };
   const nodeIndexes = members.map((member) => recording.nodeIndexOf(member));
   if (level === "volume") paintVolume(context, palette, { times: index.timesOf(found), layout, nodeIndexes });
-  const area = { scale, unit, top: lanesEnd, height: heights.clients };
-  const shown = operationsThatFit(operations, { ...area, rows: operationRows });
+  const clients = { ...area, rows: operationRows };
+  const shown = operationsThatFit(operations, clients);
   // The comparison view has no client area.
   const overflows = shown.length < operations.length && heights.clients > 0;
   if (overflows) paintMore(context, palette, operations.length - shown.length, area);
-  const clients = {
-    ...area,
-    rows: operationRows,
-    selected: picture.selectedOperation,
-    broken: picture.brokenOperations,
-  };
-  if (showsEachOperation) paintOperations(context, palette, shown, clients);
-  else paintLatencySummary(context, palette, operationIndex, area);
+  paintOperations(context, palette, shown, clients);
+  if (!showsEachOperation) {
+    const above = shown.length * ROW_HEIGHT * unit;
+    paintLatencySummary(context, palette, operationIndex, {
+      ...area,
+      top: lanesEnd + above,
+      height: area.height - above,
+    });
+  }
   paintViolations(context, palette, { recording, scale, to: lanesEnd, from: heights.axis });
   if (cursorMs !== undefined && cursorMs >= scale.from && cursorMs <= scale.to) {
     const from = panel?.heading === undefined ? heights.axis / 2 - 10 * unit : heights.axis;

@@ -48,7 +48,8 @@ export function HeadlineBar({
         {diagnosis?.busyMachine !== undefined && <p class="busy-machine">{diagnosis.busyMachine.text}</p>}
         {diagnosis !== undefined && (
           <p class="failures">
-            <VerdictBadge verdict={diagnosis.verdict} /> {verdictDetail(diagnosis, failureStory)}{" "}
+            <VerdictBadge verdict={diagnosis.verdict} /> {progress.problem}{" "}
+            {verdictDetail(diagnosis, failureStory, progress)}{" "}
             {showCause !== undefined && (
               <button type="button" class="link" onClick={showCause}>
                 Show the cause
@@ -105,8 +106,13 @@ function titleOf({
 }
 
 /** Returns the text next to the verdict badge, which says which checks failed. */
-function verdictDetail({ verdict, failures, causes }: Diagnosis, failureStory: Story | undefined): string {
-  if (verdict === "not recorded") return "The trace does not record whether the run passed.";
+function verdictDetail(
+  { verdict, failures, causes }: Diagnosis,
+  failureStory: Story | undefined,
+  { state }: Progress,
+): string {
+  if (verdict === "not recorded")
+    return state === "complete" ? "The trace does not record whether the run passed." : "";
   if (verdict === "passed")
     return causes.length === 0 ? "" : "The run passed all checks. However, its trace shows possible problems.";
   return causes.length === 0 && failureStory !== undefined

@@ -5,16 +5,19 @@ import { Recording } from "../../../src/lab/explain/index.ts";
 import { TraceReader } from "../../../src/lab/trace/index.ts";
 import { chunksOf, decompressed } from "../../shared/gunzip.ts";
 import { wrongKindOf } from "../../shared/wrong-kind.ts";
+import { sentence } from "../sentence.ts";
 import type { Content, Source } from "./source.ts";
 
 /** The progress of reading. A corrupt or stopped trace is usable up to that point. */
 export interface Progress {
-  readonly state: "reading" | "complete" | "stopped" | "damaged" | "unavailable";
+  readonly state: "reading" | "complete" | "incomplete" | "stopped" | "damaged" | "unavailable";
   /** The fraction of the file that has been read; undefined if its size is unknown. */
   readonly fraction: number | undefined;
   readonly damage?: Damage;
-  /** Why a file is unavailable: it could not be opened, or is not a trace. */
+  /** Why a file is incomplete or unavailable. */
   readonly problem?: string;
+  /** The bytes that were read, unless reading was stopped. The file itself may have been replaced since. */
+  readonly content?: readonly Uint8Array[];
 }
 
 export interface Damage {
@@ -43,6 +46,7 @@ class TraceLoader {
   readonly #signal: AbortSignal;
   readonly #onProgress: (progress: Progress) => void;
   readonly #reader = new TraceReader();
+  readonly #content: Uint8Array[] = [];
   #bytes = 0;
   #bytesRead = 0;
 
@@ -61,7 +65,7 @@ class TraceLoader {
       return this.#onProgress({ state: "unavailable", fraction: undefined, problem });
     }
     this.#bytes = content.bytes ?? 0;
-    const chunks = this.#countBytes(content.stream);
+    const chunks = this.#keepBytes(content.stream);
     let damage: Damage | undefined;
     try {
       damage = await this.#readLines(this.#decode(chunks));
@@ -75,18 +79,25 @@ class TraceLoader {
     this.#recording.complete();
     const problem = damage !== undefined && this.#reader.run === undefined ? await otherKindText(source) : undefined;
     if (problem !== undefined) return this.#onProgress({ state: "unavailable", fraction: undefined, problem });
-    const fraction = this.#fractionRead();
-    if (damage !== undefined) this.#onProgress({ state: "damaged", fraction, damage });
-    else this.#onProgress({ state: this.#signal.aborted ? "stopped" : "complete", fraction });
+    this.#onProgress(this.#finalProgress(damage));
+  }
+
+  #finalProgress(damage: Damage | undefined): Progress {
+    const [fraction, content, gap] = [this.#fractionRead(), this.#content, this.#reader.gap];
+    if (damage !== undefined) return { state: "damaged", fraction, content, damage };
+    if (this.#signal.aborted) return { state: "stopped", fraction };
+    if (gap !== undefined) return { state: "incomplete", fraction, content, problem: sentence(gap) };
+    return { state: "complete", fraction, content };
   }
 
   #fractionRead(): number | undefined {
     return this.#bytes === 0 ? undefined : Math.min(1, this.#bytesRead / this.#bytes);
   }
 
-  async *#countBytes(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
+  async *#keepBytes(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
     for await (const chunk of chunksOf(stream)) {
       this.#bytesRead += chunk.length;
+      this.#content.push(chunk);
       yield chunk;
     }
   }

@@ -29,8 +29,9 @@ export function fileSource(file: File): Source {
 export async function sourcesFromUrl(): Promise<readonly Source[]> {
   const params = new URLSearchParams(location.search);
   const list = params.get("list");
-  const listed: unknown = list === null ? [] : await new Response((await urlSource(list).open()).stream).json();
-  if (!Array.isArray(listed)) throw new Error(`${list} is not a list of files.`);
+  const response = new Response(list === null ? "[]" : (await urlSource(list).open()).stream);
+  const listed: unknown = await response.json().catch(() => undefined);
+  if (!Array.isArray(listed)) throw new Error(`The link’s “list=${list}” does not name a list of traces.`);
   return [...params.getAll("file"), ...listed.map(String)].map(urlSource);
 }
 

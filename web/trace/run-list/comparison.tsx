@@ -166,8 +166,8 @@ function ComparedRun({
             {diagnosis?.busyMachine !== undefined && <p>The machine was busy.</p>}
             {diagnosis !== undefined && (
               <p>
-                <VerdictBadge verdict={diagnosis.verdict} />{" "}
-                {progress.problem ?? diagnosis.failures.map(withoutFailedPrefix).join(" ")}
+                <VerdictBadge verdict={diagnosis.verdict} /> {progress.problem}{" "}
+                {diagnosis.failures.map(withoutFailedPrefix).join(" ")}
               </p>
             )}
             {cause !== undefined && <p>First cause: {cause.title}</p>}

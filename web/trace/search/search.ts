@@ -2,6 +2,7 @@
 import type { Recording } from "../../../src/lab/explain/index.ts";
 import type { TraceEvent } from "../../../src/lab/trace/index.ts";
 import { isAbout } from "../event-line.ts";
+import { operationFinder, sendEventOf } from "../event-state.ts";
 
 export interface SearchResult {
   /** By event number: 1 where it matches. */
@@ -23,13 +24,23 @@ export async function search(
   const tests = parseQuery(recording, query);
   if (tests.length === 0) return undefined;
   const events = new Uint8Array(recording.eventCount + 1);
-  const invocationOf = invocationFinder(recording);
+  const operationOf = operationFinder(recording);
+  const matchers = tests.map((test) => {
+    // By event number: 1 for a match, -1 for none, and 0 if it has not been tested.
+    const results = new Int8Array(events.length);
+    // A delivery or drop also matches by its send event, and a client's message or return by the client's call.
+    const matches = (number: number): boolean => {
+      if (results[number] !== 0) return results[number] === 1;
+      const event = recording.event(number);
+      const origin = sendEventOf(recording, event) ?? operationOf(number)?.event ?? number;
+      results[number] = (origin < number && matches(origin)) || test(event) ? 1 : -1;
+      return results[number] === 1;
+    };
+    return matches;
+  });
   let count = 0;
   for (let number = 1; number < events.length; number++) {
-    const event = recording.event(number);
-    const sent = matchingSend(recording, event);
-    const related = [event, sent, invocationOf(sent ?? event)].filter((each) => each !== undefined);
-    if (tests.every((test) => related.some(test))) {
+    if (matchers.every((matches) => matches(number))) {
       events[number] = 1;
       count++;
     }
@@ -42,42 +53,21 @@ export async function search(
 
 type Test = (event: TraceEvent) => boolean;
 
+/** Accepts names as the explanations write them: a request as `#83X8`, and a long key and value as `67YA…=dfa1…`. */
 function parseQuery(recording: Recording, query: string): readonly Test[] {
   const names = new Set([...(recording.run?.clients ?? []), ...recording.replicas]);
-  const words = query
-    .trim()
-    .replaceAll(/\bterm[ :=]+(?=\d)/gi, "t")
-    .split(/\s+/);
+  const words = query.replaceAll(/\bterm[ :=]+(?=\d)/gi, "t").split(/[.,:]?(?:\s+|$)|…/);
   return words
     .filter((word) => word !== "")
     .map((word): Test => {
       if (names.has(word)) return (event) => isAbout(event, word);
       const term = /^t(\d+)$/i.exec(word)?.[1];
       if (term !== undefined) return (event) => termOf(recording, event) === Number(term);
-      const part = word.toLowerCase();
-      return (event) => searchableText(event).toLowerCase().includes(part);
+      // Quotes are optional, so that `voteGranted:true` matches the JSON of a message's body.
+      const escaped = word.replaceAll(/^#(?=.)|"/g, "").replaceAll(/[^\w]/g, "\\$&");
+      const pattern = new RegExp(escaped.replaceAll("\\:", '"?:"?'), "i");
+      return (event) => pattern.test(searchableText(event));
     });
-}
-
-/** A delivery or drop matches by the content of its send event. */
-function matchingSend(recording: Recording, end: TraceEvent): TraceEvent | undefined {
-  if (end.type !== "deliver" && end.type !== "drop") return undefined;
-  return recording.sendOf(recording.messages.rowOf(end.id));
-}
-
-/** Returns a function that finds the client's call to which a message or a return belongs. They match by its content. */
-function invocationFinder(recording: Recording): (event: TraceEvent) => TraceEvent | undefined {
-  const { operations } = recording;
-  // The messages of a course run don't name their operation.
-  const byMessage = new Map<TraceEvent, TraceEvent>();
-  for (const { invoked, attempts } of operations.all) {
-    for (const { event } of attempts.flatMap((attempt) => [attempt, ...attempt.answers]))
-      byMessage.set(recording.event(event), invoked);
-  }
-  return (event) =>
-    "operation" in event && event.operation !== undefined
-      ? operations.of(event.operation)?.invoked
-      : byMessage.get(event);
 }
 
 function termOf(recording: Recording, event: TraceEvent): number | undefined {
@@ -89,11 +79,13 @@ function termOf(recording: Recording, event: TraceEvent): number | undefined {
   return recording.lane(replica).at(event.at)?.term;
 }
 
-/** The searchable text of an event, without its numbers. */
+/** The strings of an event, the commands that it appends to a log, and its value or message body. */
 function searchableText(event: TraceEvent): string {
-  const words: unknown[] = [event.type];
-  for (const [name, value] of Object.entries(event)) {
-    if (typeof value === "string" && name !== "type") words.push(value);
+  const words: unknown[] = Object.values(event).filter((value) => typeof value === "string");
+  if (event.type === "send") words.push(JSON.stringify(event.body));
+  if ("value" in event) {
+    const value = typeof event.value === "string" ? event.value : JSON.stringify(event.value);
+    words.push("key" in event ? `${event.key}=${value}` : value);
   }
   if (event.type === "state") {
     for (const change of event.log ?? [])

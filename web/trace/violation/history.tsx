@@ -2,7 +2,7 @@
 import type { CSSProperties, JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { PicturedOperation, ViolationPicture } from "../../../src/lab/checker/index.ts";
-import { layoutOf, timeTexts } from "./layout.ts";
+import { labelOf, layoutOf, timeTexts } from "./layout.ts";
 
 export interface HistoryProps {
   readonly picture: ViolationPicture;
@@ -45,7 +45,7 @@ export function History({ picture, selected, onSelect }: HistoryProps): JSX.Elem
               style={{ left: toPercent(left), width: toPercent(length), "--row": row } as CSSProperties}
               onClick={() => onSelect(operation)}
             >
-              <span>{description}</span>
+              <span>{labelOf(description)}</span>
               {place !== undefined && (
                 <b style={{ left: `${(100 * ((points.get(operation) ?? left) - left)) / length}%` }}>{place}</b>
               )}

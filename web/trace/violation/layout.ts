@@ -11,12 +11,17 @@ export interface HistoryLayout {
   readonly points: ReadonlyMap<PicturedOperation, number>;
 }
 
-/** Labels longer than this are truncated. */
-const LABEL_LENGTH_MAX = 28;
+/** A longer label keeps this many characters at each end. Its end has the result, or the checksum of a long value. */
+const LABEL_END = 16;
 /** The gap between columns, and between an operation's label and its end. */
 const GAP = 2;
 /** The room for the last column's time label. */
 const MARGIN = 12;
+
+export function labelOf(description: string): string {
+  if (description.length <= 2 * LABEL_END + 1) return description;
+  return `${description.slice(0, LABEL_END)}…${description.slice(-LABEL_END)}`;
+}
 
 export function layoutOf({ operations, times }: Pick<ViolationPicture, "operations" | "times">): HistoryLayout {
   const endingAt = Map.groupBy(operations, ({ to = times.length }) => to);
@@ -24,7 +29,7 @@ export function layoutOf({ operations, times }: Pick<ViolationPicture, "operatio
   // The extra column is for operations that never return.
   for (let column = 0; column <= times.length; column++) {
     const ends = (endingAt.get(column) ?? []).map(({ from, description }) => {
-      return (columns[from] ?? 0) + Math.min(LABEL_LENGTH_MAX, description.length) + GAP;
+      return (columns[from] ?? 0) + labelOf(description).length + GAP;
     });
     const gap = column < times.length ? GAP : MARGIN;
     columns.push(Math.max(0, (columns[column - 1] ?? -gap) + gap, ...ends));

@@ -3,10 +3,12 @@
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import type { PicturedOperation, ViolationPicture } from "../../../src/lab/checker/index.ts";
+import { listText } from "../../../src/lab/explain/index.ts";
 import { Causes } from "../../shared/causes.tsx";
 import { KeysDialog, type ShortcutList } from "../../shared/keys-dialog.tsx";
 import { TopBar } from "../../shared/top-bar.tsx";
 import { isBrowserShortcutOrTyping, usePageKeys } from "../keys.ts";
+import { labelsWidth } from "../members.tsx";
 import { formatOperationCount } from "../panels/headline-bar.tsx";
 import type { Source } from "../read/source.ts";
 import { sentence } from "../sentence.ts";
@@ -40,7 +42,7 @@ export function ViolationPage({ source }: { readonly source: Source }): JSX.Elem
 }
 
 function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Element {
-  const { operations, rows, part, reason, remark, hidden } = picture;
+  const { operations, rows, part, reason, remark, hidden, otherParts } = picture;
   const blockedOperation = operations.find(({ isBlocked }) => isBlocked);
   const [chosen, setChosen] = useState<PicturedOperation>();
   const selected = chosen ?? blockedOperation;
@@ -58,10 +60,14 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
     addEventListener("keydown", onKeyDown);
     return () => removeEventListener("keydown", onKeyDown);
   }, [picture]);
+  // The diagram scrolls to the selected operation, which in a short window would hide the headline.
+  useLayoutEffect(() => scrollTo(0, 0), []);
   const reasons = (
     <p class="second">
       {sentence(part === "" ? reason : `${part}: ${reason}`)}{" "}
-      {remark !== undefined && <strong>{sentence(remark)}</strong>}
+      {remark !== undefined && <strong>{sentence(remark)}</strong>}{" "}
+      {otherParts.length > 0 &&
+        `Also not linearizable: ${partsText(otherParts)}. The output of keelson check explains each.`}
     </p>
   );
   if (blockedOperation === undefined || selected === undefined) {
@@ -77,7 +83,7 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
     );
   }
   return (
-    <main class="viewer">
+    <main class="viewer" style={labelsWidth(rows)}>
       <div class="headline">
         <div>
           <button
@@ -101,7 +107,9 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
           <div class="stepper">Process</div>
           {rows.map((process, row) => (
             <div class="lane-label" key={row} data-inner={process === rows[row + 1] || undefined}>
-              <span class="name">{process === rows[row - 1] ? "" : process}</span>
+              <span class="name" title={process}>
+                {process === rows[row - 1] ? "" : process}
+              </span>
             </div>
           ))}
         </div>
@@ -127,6 +135,13 @@ function Violation({ picture }: { readonly picture: ViolationPicture }): JSX.Ele
       {areKeysShown && <KeysDialog keys={SHORTCUTS} onClose={hideKeys} />}
     </main>
   );
+}
+
+const PARTS_MAX = 5;
+
+function partsText(parts: readonly string[]): string {
+  const more = parts.length > PARTS_MAX ? [`${parts.length - PARTS_MAX} more`] : [];
+  return listText([...parts.slice(0, PARTS_MAX), ...more]);
 }
 
 const INITIAL_STEPS_MAX = 10;
