@@ -73,6 +73,19 @@ async function matchCount(page: Page, query: string): Promise<number> {
 
 const TEXTS = 'document.querySelector(".timeline canvas").texts';
 
+/** Lists the canvas's texts that overlap, and the elements that exceed their place, once the layout has settled. */
+const OVERPRINTS = `(async () => {
+  for (let seen; seen !== ${TEXTS}; ) {
+    seen = ${TEXTS};
+    for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
+  }
+  const overlaps = (a, b) => Math.min(a.right, b.right) - Math.max(a.left, b.left) > 2 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 1;
+  const pairs = ${TEXTS}.flatMap((one, at, all) => all.slice(0, at).filter((other) => overlaps(one, other)).map((other) => one.text + " on " + other.text));
+  const wide = [...document.querySelectorAll("html, .lane-label, .log")].filter((each) => each.scrollWidth > each.clientWidth + 1);
+  const isSqueezed = document.querySelector(".timeline").clientWidth < innerWidth / 3;
+  return [...pairs, ...wide.map((each) => each.className || "the page"), ...(isSqueezed ? ["the timeline"] : [])];
+})()`;
+
 const verdict = (passed: boolean) =>
   ({ type: "verdict", at: 9, passed, failed: passed ? [] : [{ name: "incorrect answers", detail: "1" }] }) as const;
 
@@ -85,10 +98,11 @@ function wrongGet(): readonly object[] {
   });
 }
 
-/** Waits for the URL to name the selection, and opens it in place of the page. */
+/** Waits for the URL to name the selection, and reloads the page. */
 async function reloadAt(page: Page, fragment: RegExp): Promise<void> {
   await page.waitForURL(fragment);
   await page.reload();
+  await page.locator(".failures").waitFor();
 }
 
 test("a search for a client and an operation finds the operation's messages", { skip }, async (t) => {
@@ -180,7 +194,13 @@ test("Save as HTML saves the run that is shown, even if its file has been replac
 test("a search finds what a diagnosis names, and the fields of a message", { skip }, async (t) => {
   const { page } = await open(t, wrongGet());
   assert.match((await page.locator(".headline").textContent()) ?? "", /#M001/);
-  for (const [query, expected] of Object.entries({ later: 2, "voteGranted:false": 4, "KKKK…=v": 6, "#M001.": 4 }))
+  for (const [query, expected] of Object.entries({
+    later: 2,
+    "voteGranted:false": 4,
+    "KKKK…=v": 6,
+    M001: 4,
+    "#M001.": 6,
+  }))
     assert.equal(await matchCount(page, query), expected, query);
   // The put precedes the cause, at which the page opened.
   await page.keyboard.press("Enter");
@@ -200,6 +220,7 @@ test("the operation at the cursor is explained and drawn, however many others ar
     await page.keyboard.press("ArrowRight");
     assert.ok((await page.locator(".side h2").allTextContents()).includes("Why did put K=v succeed?"));
     await page.waitForFunction(`${TEXTS}.some(({ text }) => text === " put ")`);
+    assert.deepEqual(await page.evaluate(OVERPRINTS), []);
   }
 });
 
@@ -254,19 +275,6 @@ test("a step's run is named once, and a link to an invalid list says so", { skip
   await page.goto(new URL("?list=trace.html", site.url).href);
   assert.match((await page.getByRole("alert").textContent()) ?? "", /does not name a list of traces/);
 });
-
-/** Lists the canvas's texts that overlap, and the elements that exceed their place, once the layout has settled. */
-const OVERPRINTS = `(async () => {
-  for (let seen; seen !== ${TEXTS}; ) {
-    seen = ${TEXTS};
-    for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
-  }
-  const overlaps = (a, b) => Math.min(a.right, b.right) - Math.max(a.left, b.left) > 2 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 1;
-  const pairs = ${TEXTS}.flatMap((one, at, all) => all.slice(0, at).filter((other) => overlaps(one, other)).map((other) => one.text + " on " + other.text));
-  const wide = [...document.querySelectorAll("html, .lane-label, .log")].filter((each) => each.scrollWidth > each.clientWidth + 1);
-  const isSqueezed = document.querySelector(".timeline").clientWidth < innerWidth / 3;
-  return [...pairs, ...wide.map((each) => each.className || "the page"), ...(isSqueezed ? ["the timeline"] : [])];
-})()`;
 
 test("nothing overprints with seven members and long names, in any window", { skip }, async (t) => {
   const events: TraceEvent[] = [];

@@ -48,7 +48,7 @@ export function HeadlineBar({
         {diagnosis?.busyMachine !== undefined && <p class="busy-machine">{diagnosis.busyMachine.text}</p>}
         {diagnosis !== undefined && (
           <p class="failures">
-            <VerdictBadge verdict={diagnosis.verdict} /> {progress.problem}{" "}
+            <VerdictBadge verdict={diagnosis.verdict} /> {progress.problem && `${progress.problem} `}
             {verdictDetail(diagnosis, failureStory, progress)}{" "}
             {showCause !== undefined && (
               <button type="button" class="link" onClick={showCause}>

@@ -63,11 +63,19 @@ function parseQuery(recording: Recording, query: string): readonly Test[] {
       if (names.has(word)) return (event) => isAbout(event, word);
       const term = /^t(\d+)$/i.exec(word)?.[1];
       if (term !== undefined) return (event) => termOf(recording, event) === Number(term);
+      const calls = word.startsWith("#") ? callsWithId(recording, word.slice(1)) : undefined;
+      if (calls?.size) return (event) => calls.has(event);
       // Quotes are optional, so that `voteGranted:true` matches the JSON of a message's body.
-      const escaped = word.replaceAll(/^#(?=.)|"/g, "").replaceAll(/[^\w]/g, "\\$&");
+      const escaped = word.replaceAll('"', "").replaceAll(/[^\w]/g, "\\$&");
       const pattern = new RegExp(escaped.replaceAll("\\:", '"?:"?'), "i");
       return (event) => pattern.test(searchableText(event));
     });
+}
+
+/** Returns the calls of the operations that have a request whose ID begins with `prefix`. */
+function callsWithId({ operations }: Recording, prefix: string): ReadonlySet<TraceEvent> {
+  const isNamed = ({ mid }: { readonly mid: string }): boolean => mid.toLowerCase().startsWith(prefix.toLowerCase());
+  return new Set(operations.all.filter(({ attempts }) => attempts.some(isNamed)).map(({ invoked }) => invoked));
 }
 
 function termOf(recording: Recording, event: TraceEvent): number | undefined {
