@@ -240,7 +240,7 @@ test("a selected operation, member or log entry survives a reload", { skip }, as
   await page.keyboard.press("Enter");
   await page.keyboard.press("ArrowRight");
   await page.locator(".causes button", { hasText: "appended it" }).click();
-  await assertKept(/why=operation/, /succeed/);
+  await assertKept(/why=operation/, /^Why did put k0=fig/);
 });
 
 test("the keyboard opens a summary, and steps from the cause of a failure to its neighbours", { skip }, async (t) => {
