@@ -136,6 +136,8 @@ export const OPERATION_CLAIMS: readonly Claim<OfOperation>[] = [
       assert.ok(!entries.some((entry) => isCommitted(context.facts, entry)), "it committed");
     },
   ],
+  [/^it went to (\w+)$/, (context, to) => void attemptAt(context, to)],
+  [/^it went to (\w+), which answered$/, (context, to) => assert.ok(responsesTo(context, to).length > 0)],
   [/^it went to (\w+), and the message was lost$/, (context, to) => assert.ok(attemptAt(context, to).isLost)],
   [
     /^it went to (\w+), which was down$/,
