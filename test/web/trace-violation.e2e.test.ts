@@ -60,3 +60,20 @@ test("a value is reported as never written, or its write as failed, only if noth
   assert.equal(remarkOf(write("b"), write("a"), failed, get("b")), undefined);
   assert.equal(remarkOf(write("a"), { ...failed, key: "other" }, get("b")), undefined);
 });
+
+test("a refused cas whose value was read is drawn once", () => {
+  const lines = [
+    "0 :invoke :write 1",
+    "0 :ok :write 1",
+    "1 :invoke :cas [3 2]",
+    "1 :fail :cas [3 2]",
+    "2 :invoke :read nil",
+    "2 :ok :read 2",
+  ];
+  const read = readHistory(lines.map((line) => `INFO  jepsen.util - ${line}`).join("\n"));
+  assert.ok(read.kind === "history");
+  const result = checkRecorded(read.history);
+  assert.ok(result.verdict === "not-linearizable" && result.violations[0] !== undefined);
+  const { operations } = pictureOf(result.violations[0], result);
+  assert.equal(operations.filter(({ description }) => description.startsWith("cas")).length, 1);
+});

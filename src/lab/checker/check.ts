@@ -45,7 +45,7 @@ export interface OrderedOperation<Input, Output> {
 export interface Violation<Input, Output> {
   /** The part, for example `key "a"`; empty when the history has only one. */
   readonly part: string;
-  /** The longest legal order that was found for the history before the return of `blocked`. */
+  /** The longest legal order that was found for the history before the return of `blocked`, or its call if it is stale. */
   readonly prefix: readonly OrderedOperation<Input, Output>[];
   /**
    * The operation whose return makes the history non-linearizable: until just before that return, a legal order exists.

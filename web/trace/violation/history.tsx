@@ -45,7 +45,7 @@ export function History({ picture, selected, onSelect }: HistoryProps): JSX.Elem
               style={{ left: toPercent(left), width: toPercent(length), "--row": row } as CSSProperties}
               onClick={() => onSelect(operation)}
             >
-              <span>{labelOf(description)}</span>
+              <span>{labelOf(description, length)}</span>
               {place !== undefined && (
                 <b style={{ left: `${(100 * ((points.get(operation) ?? left) - left)) / length}%` }}>{place}</b>
               )}

@@ -18,8 +18,9 @@ const GAP = 2;
 /** The room for the last column's time label. */
 const MARGIN = 12;
 
-export function labelOf(description: string): string {
-  if (description.length <= 2 * LABEL_END + 1) return description;
+/** `width` is that of the operation's bar, once it is known. */
+export function labelOf(description: string, width = 0): string {
+  if (description.length <= Math.max(width - GAP, 2 * LABEL_END + 1)) return description;
   return `${description.slice(0, LABEL_END)}…${description.slice(-LABEL_END)}`;
 }
 

@@ -44,7 +44,7 @@ export function formatValue(value: CellValue, isWithinEdn = false): string {
 export function describeValue(value: CellValue): string {
   if (value === undefined) return "nothing";
   const text = formatValue(value);
-  if (text.length <= 64) return text;
+  if (text.length <= 80) return text;
   const checksum = crc32c(encodeText(text)).toString(16).padStart(8, "0");
-  return `${text.slice(0, 20)}...${text.slice(-12)} (${text.length} characters, CRC ${checksum})`;
+  return `${text.slice(0, 40)}...${text.slice(-12)} (${text.length} characters, CRC ${checksum})`;
 }

@@ -193,13 +193,14 @@ function withRemarks(
     if (remark === undefined) return violation;
     // The check ignores failed operations, but the timeline must show the one that the remark names.
     const failed = failedWriteOf(blocked, { ...facts, operations: all });
+    const isListed = violation.operations.some(({ operation }) => operation === failed?.recorded);
     const named = failed && {
       operation: failed.recorded,
       description: `${failed.recorded.name}(${describeValue(failed.input)}) -> failed`,
     };
     return {
       ...violation,
-      operations: violation.operations.concat(named ?? []),
+      operations: violation.operations.concat(named === undefined || isListed ? [] : named),
       remark,
       explanation: `${explanation}\n${remark}`,
     };
