@@ -196,6 +196,8 @@ test("a search finds what a diagnosis names, and the fields of a message", { ski
   assert.match((await page.locator(".headline").textContent()) ?? "", /#M001/);
   for (const [query, expected] of Object.entries({
     later: 2,
+    dst: 0,
+    '"voteGranted":false': 4,
     "voteGranted:false": 4,
     "KKKK…=v": 6,
     M001: 4,

@@ -6,8 +6,7 @@ import { isGzip } from "../shared/gunzip.ts";
 declare const keelsonPage: () => void;
 
 /** Downloads a self-contained page that shows a trace, which is plain or gzipped. */
-export async function saveAsPage(name: string, content: readonly Uint8Array[]): Promise<void> {
-  const file = new Blob(content.map((chunk) => chunk.slice()));
+export async function saveAsPage(name: string, file: Blob): Promise<void> {
   const isPacked = isGzip(new Uint8Array(await file.slice(0, 2).arrayBuffer()));
   const packed = isPacked ? file : await new Response(file.stream().pipeThrough(new CompressionStream("gzip"))).blob();
   const page = savedPage({

@@ -77,10 +77,10 @@ export function useView({ reading, members, whole, found, cause }: ViewOptions):
     const after = (from: number): number | undefined => nextEvent(recording, from, { found, ...options });
     const isForward = options.direction === 1;
     const end = isForward ? 0 : eventCount + 1;
-    // Without a cursor, single steps start at what is shown: the cause, or the edge of the visible range.
+    // Without a cursor or a search, single steps start at what is shown: the cause, or the edge of the visible range.
     const edge = view.range && (isForward ? recording.eventAt(range.from) : recording.eventAt(range.to) + 1);
     const shown = isAtCause ? cause : edge;
-    const from = view.event ?? (options.goal === "event" ? shown : undefined) ?? end;
+    const from = view.event ?? (options.goal === "event" && !found ? shown : undefined) ?? end;
     // A search wraps around.
     const to = after(from) ?? (found && options.goal === "event" ? after(end) : undefined);
     if (to !== undefined) goTo(to);

@@ -16,8 +16,8 @@ export interface Progress {
   readonly damage?: Damage;
   /** Why a file is incomplete or unavailable. */
   readonly problem?: string;
-  /** The bytes that were read, unless reading was stopped. The file itself may have been replaced since. */
-  readonly content?: readonly Uint8Array[];
+  /** The bytes that were read. The file itself may have been replaced since. */
+  readonly content?: Blob;
 }
 
 export interface Damage {
@@ -46,7 +46,8 @@ class TraceLoader {
   readonly #signal: AbortSignal;
   readonly #onProgress: (progress: Progress) => void;
   readonly #reader = new TraceReader();
-  readonly #content: Uint8Array[] = [];
+  /** A browser keeps blobs outside the page's memory. */
+  readonly #content: Blob[] = [];
   #bytes = 0;
   #bytesRead = 0;
 
@@ -83,9 +84,9 @@ class TraceLoader {
   }
 
   #finalProgress(damage: Damage | undefined): Progress {
-    const [fraction, content, gap] = [this.#fractionRead(), this.#content, this.#reader.gap];
+    const [fraction, content, gap] = [this.#fractionRead(), new Blob(this.#content), this.#reader.gap];
     if (damage !== undefined) return { state: "damaged", fraction, content, damage };
-    if (this.#signal.aborted) return { state: "stopped", fraction };
+    if (this.#signal.aborted) return { state: "stopped", fraction, content };
     if (gap !== undefined) return { state: "incomplete", fraction, content, problem: sentence(gap) };
     return { state: "complete", fraction, content };
   }
@@ -97,7 +98,7 @@ class TraceLoader {
   async *#keepBytes(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
     for await (const chunk of chunksOf(stream)) {
       this.#bytesRead += chunk.length;
-      this.#content.push(chunk);
+      this.#content.push(new Blob([chunk.slice()]));
       yield chunk;
     }
   }

@@ -65,11 +65,14 @@ function parseQuery(recording: Recording, query: string): readonly Test[] {
       if (term !== undefined) return (event) => termOf(recording, event) === Number(term);
       const calls = word.startsWith("#") ? callsWithId(recording, word.slice(1)) : undefined;
       if (calls?.size) return (event) => calls.has(event);
-      // Quotes are optional, so that `voteGranted:true` matches the JSON of a message's body.
-      const escaped = word.replaceAll('"', "").replaceAll(/[^\w]/g, "\\$&");
-      const pattern = new RegExp(escaped.replaceAll("\\:", '"?:"?'), "i");
-      return (event) => pattern.test(searchableText(event));
+      // Every course message has a field `leader`, so field names count only in a word such as `voteGranted:true`.
+      const [part, withFieldNames] = [normalized(word), word.includes(":")];
+      return (event) => normalized(searchableText(event, { withFieldNames })).includes(part);
     });
+}
+
+function normalized(text: string): string {
+  return text.replaceAll(/\\?"/g, "").toLowerCase();
 }
 
 /** Returns the calls of the operations that have a request whose ID begins with `prefix`. */
@@ -88,9 +91,10 @@ function termOf(recording: Recording, event: TraceEvent): number | undefined {
 }
 
 /** The strings of an event, the commands that it appends to a log, and its value or message body. */
-function searchableText(event: TraceEvent): string {
+function searchableText(event: TraceEvent, { withFieldNames }: { readonly withFieldNames: boolean }): string {
   const words: unknown[] = Object.values(event).filter((value) => typeof value === "string");
-  if (event.type === "send") words.push(JSON.stringify(event.body));
+  const body = event.type === "send" ? JSON.stringify(event.body ?? "") : "";
+  words.push(withFieldNames ? body : body.replaceAll(/"\w*":/g, ""));
   if ("value" in event) {
     const value = typeof event.value === "string" ? event.value : JSON.stringify(event.value);
     words.push("key" in event ? `${event.key}=${value}` : value);
