@@ -95,6 +95,8 @@ test("a restored cluster with a root password holds a read until it has begun, a
   await root.auth.disable();
   rmSync(password);
   await Promise.all(cluster.members.map((member) => member.stop()));
+  const unchecked = await runKeelson([...check, "--command-timeout=200ms", "--dial-timeout=200ms"], { env });
+  assert.equal(unchecked.status, 0, unchecked.stderr);
   first.addFlags("--force-new-cluster");
   await cluster.startMembers([first]);
   assert.equal(await read(first, "key"), "secret");

@@ -96,8 +96,7 @@ export function trimCommand(): Command {
       const hosts = { pattern: flags.peerUrl, count };
       const restarts = flags.rollout?.from !== flags.rollout?.to;
       continueWhenOutputIsClosed();
-      // The chart runs the check before `auth apply`. It must also run without a quorum, which a login needs.
-      const password = await acceptedPassword(flags).catch(() => flags.password);
+      const password = await acceptedPassword(flags);
       await inSession({ ...flags, ...(password !== undefined && { password }) }, (session) =>
         flags.check ? checkQuorum(session, hosts, { restarts }) : retryTransient(session, () => trim(session, hosts)),
       );
