@@ -21,7 +21,9 @@ export function livingPeers({ clusterId, memberId, voters }: Forced, answers: re
   const sameCluster = membersAmong(answers).filter(({ report }) => report.clusterId === clusterId);
   const withLeader = sameCluster.filter(({ report }) => report.hasLeader);
   if (withLeader.length > 0) return withLeader.map(({ peer }) => peer);
-  const reports = sameCluster.map(({ report }) => report);
+  const reports = sameCluster
+    .map(({ report }) => report)
+    .filter(({ memberId: id }) => voters.some((one) => one === id));
   const running: Peer[] = [];
   for (const id of voters) {
     if (id === memberId) continue;
