@@ -90,7 +90,9 @@ function narrateEvent(recording: Recording, event: TraceEvent, number: number): 
     case "state":
       return stateLines(recording, event, number);
     case "send":
-      return sendLines(recording, event);
+      return recording.transitions.at(number)?.isVictory
+        ? [{ text: () => say`${event.from} acts as the leader` }, ...sendLines(recording, event)]
+        : sendLines(recording, event);
     case "client-invoke":
       return [{ text: () => say`${clientName(event.client)} asks: ${code(requestText(event))}`, isMinor: true }];
     case "client-return":

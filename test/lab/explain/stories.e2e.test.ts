@@ -138,3 +138,14 @@ test("the explanation of an election names the leader's crash notification as it
     "1.000 n3, the leader of term 1, crashed at 1.000 s",
   ]);
 });
+
+test("a course replica leads until a higher term reaches it, although it shows that only later", () => {
+  const run = new Run().elect(1, "0000", ["0001", "0002"], { term: 1 });
+  run.peer(2, "0001", "0000", { leader: "FFFF", type: "AppendEntriesResponse", term: 2, more: { success: false } });
+  run.elect(3, "0001", ["0000", "0002"], { term: 3 });
+  const recording = recordingOf([COURSE_RUN, ...run.events]);
+  recording.complete();
+  const { title, detail = [] } = headline(recording, recording.eventAt(2500));
+  assert.equal(plainText(title), "No member acts as the leader.");
+  assert.match(plainText(detail), /^0000 acted as the leader until 2\.00\d s/);
+});

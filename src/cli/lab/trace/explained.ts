@@ -51,12 +51,13 @@ export function momentText(
   recording: Recording,
   { event, replica, withEvent }: { event: number; replica?: string | undefined; withEvent: boolean },
 ): string {
+  recording.complete();
   const { title, detail } = headline(recording, event);
   const { at } = recording.event(event);
   const range = { from: recording.eventAt(at - BEFORE_MS), to: recording.eventAt(at + AFTER_MS) };
   const lines = narrate(recording, range).filter(({ isMinor }) => isMinor !== true);
-  const view = recording.stateAfter(event);
-  const replicaId = replica ?? recording.replicas.find((id) => view.replicas[id]?.role === "leader");
+  const replicaId =
+    replica ?? recording.replicas.find((id) => recording.transitions.roleStateAfter(id, event).role === "leader");
   const roleExplanation =
     replicaId === undefined ? undefined : why(recording, { kind: "role", replica: replicaId, event });
   const eventExplanation = withEvent ? why(recording, { kind: "event", event }) : undefined;

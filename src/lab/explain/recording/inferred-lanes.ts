@@ -1,6 +1,8 @@
 // Roles and terms inferred from messages: appends come from a leader, vote requests from a candidate.
+import { countWhile } from "../../../base/index.ts";
 import type { TraceRole } from "../../trace/index.ts";
 import { Lane, type LaneSpan } from "./lanes.ts";
+import type { Operations } from "./operations.ts";
 import { isAppend, isVoteRequest, type RecordedPeerMessage } from "./peer-messages.ts";
 import type { RoleTransition } from "./role-transitions.ts";
 
@@ -11,6 +13,13 @@ interface RoleEvidence {
   readonly replica: string;
   readonly role?: TraceRole | "resumed" | undefined;
   readonly term?: number | undefined;
+}
+
+interface Source {
+  readonly replicas: readonly string[];
+  readonly peers: readonly RecordedPeerMessage[];
+  readonly lifecycleEvents: readonly LifecycleEvent[];
+  readonly operations: Operations;
 }
 
 const ROLE_AFTER_EVENT = {
@@ -26,14 +35,10 @@ export type LifecycleEvent = Pick<RoleEvidence, "event" | "at" | "replica"> & {
 };
 
 /**
- * Infers each replica's roles and terms over time. A change becomes visible only with the replica's next message, so a
- * span may start later than the actual role.
+ * Infers each replica's roles and terms over time. Most changes become visible only with the replica's next message, so
+ * a span may start later than the actual role.
  */
-export function inferLanes(
-  replicas: readonly string[],
-  peers: readonly RecordedPeerMessage[],
-  lifecycleEvents: readonly LifecycleEvent[],
-): ReadonlyMap<string, Lane> {
+export function inferLanes({ replicas, peers, lifecycleEvents, operations }: Source): ReadonlyMap<string, Lane> {
   // If no message could be classified, fall back to the `leader` field. That field is useless if the first candidate
   // already names itself as the leader.
   const [first] = peers;
@@ -50,7 +55,33 @@ export function inferLanes(
   ];
   observations.sort((one, other) => one.event - other.event);
   const byReplica = Map.groupBy(observations, ({ replica }) => replica);
-  return new Map(replicas.map((replica) => [replica, inferLane(byReplica.get(replica) ?? [])]));
+  const laneOf = (replica: string): Lane => {
+    const own = byReplica.get(replica) ?? [];
+    const stepDowns = stepDownsOf(replica, inferLane(own), { peers, operations });
+    return inferLane([...own, ...stepDowns].sort((one, other) => one.event - other.event));
+  };
+  return new Map(replicas.map((replica) => [replica, laneOf(replica)]));
+}
+
+/**
+ * A deposed leader may stay silent for an election timeout. Its leadership ended when a higher term first reached it
+ * after its last append or `ok`.
+ */
+function stepDownsOf(replica: string, { spans }: Lane, { peers, operations }: Pick<Source, "peers" | "operations">) {
+  const acts = [...peers.filter(isAppend), ...operations.all.flatMap(({ ok }) => ok ?? [])]
+    .filter(({ from }) => from === replica)
+    .sort((one, other) => one.event - other.event);
+  const arrivals = peers
+    .filter(({ to, kind, arrived }) => to === replica && (kind === "vote" || kind === "append") && arrived < Infinity)
+    .sort((one, other) => one.arrived - other.arrived);
+  const arrivedBy = (event: number): number => countWhile(arrivals, ({ arrived }) => arrived <= event);
+  return spans.flatMap(({ role, term = Infinity }, index): RoleEvidence | [] => {
+    const next = spans[index + 1];
+    if (role !== "leader" || (next?.role !== "follower" && next?.role !== "candidate")) return [];
+    const lastAct = acts[countWhile(acts, ({ event }) => event < next.event) - 1]?.event ?? next.event;
+    const cause = arrivals.slice(arrivedBy(lastAct), arrivedBy(next.event)).find((one) => (one.term ?? 0) > term);
+    return cause === undefined ? [] : { event: cause.arrived, at: cause.arrivedAt, replica, role: "follower" };
+  });
 }
 
 /** The changes of role in an inferred lane. They omit the term, as a sign that the replica did not report them. */

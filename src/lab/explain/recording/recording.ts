@@ -191,7 +191,7 @@ export class Recording {
     this.#peers = yield* peerMessagesOf(this);
     this.#guesses = yield* learnDialect(this.#peers, this.operations.all, { guessesFields: this.#guessesFields });
     this.#completedEventCount = this.eventCount;
-    this.#inferredLanes = inferLanes(this.replicas, this.#peers, this.lifecycleEvents);
+    this.#inferredLanes = inferLanes(this);
     const changes = this.replicas.flatMap((replica) =>
       this.isInferred(replica) ? transitionsOf(replica, this.lane(replica)) : this.#reportedTransitions.of(replica),
     );
