@@ -60,7 +60,10 @@ export class Monitoring {
     this.#options = options;
     this.observer = {
       sent: (messages) => this.#observed?.recorder.sent(messages),
-      received: (message) => this.#observed?.recorder.received(message),
+      received: (message) => {
+        this.#observed?.activity.received(message);
+        this.#observed?.recorder.received(message);
+      },
       turnEnded: () => {
         if (this.#observed === undefined) return;
         const { member, activity, recorder } = this.#observed;

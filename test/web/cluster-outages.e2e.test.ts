@@ -72,8 +72,23 @@ test("leader changes that no page has seen are reported as the living members re
   await setHidden(page, false);
   const text = await page.getByText(`took over from ${second.name}`).innerText();
   const [, gap = 0, unit] = /no leader for ([\d.]+) (m?s)/.exec(text) ?? [];
-  // The sentence rounds to 100 ms.
-  assert.ok(Number(gap) * (unit === "s" ? 1000 : 1) <= outageMs + 100, `${text} It took ${outageMs} ms.`);
+  // The sentence rounds to 100 ms, and counts from the last heartbeat.
+  assert.ok(Number(gap) * (unit === "s" ? 1000 : 1) <= outageMs + 1000, `${text} It took ${outageMs} ms.`);
+});
+
+test("the time for which a leader hung counts as time without a leader", { skip }, async () => {
+  await using cluster = await startWritableCluster(3);
+  const index = await cluster.leader();
+  const [leader, serving] = [cluster.member(index), cluster.member((index + 1) % 3)];
+  const page = await openUi(serving);
+  await page.getByRole("heading", { name: /^All 3 members are up/ }).waitFor();
+  leader.signal("SIGSTOP");
+  try {
+    const text = await page.getByText(`took over from ${leader.name}`).innerText();
+    assert.match(text, /There was no leader for (?:[\d.]+ s|[5-9]\d\d ms)/);
+  } finally {
+    await leader.kill();
+  }
 });
 
 test("hidden tabs leave the browser's six connections free, and catch up when they return", { skip }, async () => {
@@ -115,6 +130,12 @@ test("a search that failed is repeated when the member returns with the same rev
   await page.getByRole("dialog").getByText("this member is not responding").waitFor();
   await finishDialog(page, "Close");
   await cluster.startMembers();
+  await button(page, "wanted").waitFor();
+
+  // This is the response of a member that has not applied its log again yet.
+  await page.route("**/v3/kv/range", (route) => route.fulfill({ json: { header: { revision: "1" } } }), { times: 1 });
+  await page.getByRole("searchbox").fill("wan");
+  await button(page, "wanted").waitFor({ state: "detached" });
   await button(page, "wanted").waitFor();
 });
 

@@ -135,7 +135,12 @@ export class ClusterState {
     const fresh = report.seconds.map(toPageClock).filter(({ at }) => at > last + 100);
     const cutoff = heardAt - WINDOW_MS - 5000;
     run.seconds = [...run.seconds, ...fresh].filter(({ at }) => at >= cutoff);
-    run.standings = report.standings.map(toPageClock);
+    // A member has had no leader since that leader's last message, although it notices that only later.
+    const standings = report.standings.flatMap(({ leaderHeardAt, ...change }, place) => {
+      const before = report.standings[place - 1];
+      return before && leaderHeardAt ? [{ ...before, at: leaderHeardAt, leader: undefined }, change] : change;
+    });
+    run.standings = standings.map(toPageClock);
     run.links = report.links.map(toPageClock);
     while ((runs[0]?.heardAt ?? cutoff) < cutoff) runs.shift();
   }

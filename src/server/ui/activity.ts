@@ -27,6 +27,7 @@ export class Activity {
   #seconds: ActivitySample[] = [];
   #roleChanges: RoleChange[] = [];
   #links: LinkChange[] = [];
+  #leaderHeardAt: number | undefined;
   readonly #connected = new Set<string>();
 
   /** A call has succeeded. */
@@ -45,13 +46,19 @@ export class Activity {
     this.#syncs.ms += seconds * 1000;
   }
 
+  /** A peer's message has arrived. */
+  received({ from }: { readonly from: string }): void {
+    if (from === this.#roleChanges.at(-1)?.leader) this.#leaderHeardAt = monotonicMs();
+  }
+
   /** Records any change of role, term or leader. Call it after every event loop iteration. */
   observe(replica: ObservedReplica): void {
     const last = this.#roleChanges.at(-1);
     const { term, leader } = replica;
     const role = replica.isLearner ? "learner" : replica.role;
     if (last?.term === term && last.leader === leader && last.role === role) return;
-    this.#roleChanges.push({ at: monotonicMs(), role, term, leader });
+    this.#roleChanges.push({ at: monotonicMs(), role, term, leader, leaderHeardAt: this.#leaderHeardAt });
+    this.#leaderHeardAt = undefined;
     if (this.#roleChanges.length > ROLE_CHANGES_MAX) this.#roleChanges.shift();
   }
 

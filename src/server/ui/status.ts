@@ -65,6 +65,8 @@ export interface RoleChange {
   readonly term: number;
   /** The leader's ID, if known. */
   readonly leader?: string | undefined;
+  /** When the previous leader's last message arrived. A member follows a leader that hangs for an election timeout. */
+  readonly leaderHeardAt?: number | undefined;
 }
 
 export interface LinkChange {

@@ -67,9 +67,10 @@ export function useLevels(calls: KeyReader, root: Bytes, revision: number) {
     refreshState.timer = window.setTimeout(refresh, Math.max(0, refreshState.readAt + REFRESH_MS - performance.now()));
   }, [revision]);
   useEffect(() => {
-    const failed = [...levels].filter(([, level]) => level instanceof CallError);
+    // A member that has just restarted serves local reads before it has applied its log again.
+    const isBehind = (level: Level): boolean => level.revision < state.current.readRevision;
     const timer = setTimeout(() => {
-      for (const [prefix] of failed) void read(prefix);
+      for (const [prefix, level] of levels) if (level instanceof CallError || isBehind(level)) void read(prefix);
     }, REFRESH_MS);
     return () => clearTimeout(timer);
   }, [levels]);

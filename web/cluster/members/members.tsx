@@ -27,7 +27,7 @@ export function Members({ calls, state, now, mayChange }: MembersProps): JSX.Ele
   const lanes = lanesOf(state, now);
   const lastSeen = ({ id }: ListedMember): string => {
     const at = lanes.get(id)?.findLast(({ role }) => role !== DOWN)?.to;
-    return at === undefined ? "" : `Last seen ${ago(now - at)}.`;
+    return at === undefined ? "" : `Last connected ${ago(now - at)}.`;
   };
   const chosen = members.find(({ id }) => id === selectedId);
   return (
