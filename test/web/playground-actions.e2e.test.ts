@@ -211,7 +211,7 @@ test("the keyboard selects entries, links and messages, and a second delay adds 
   await page.keyboard.press("ArrowDown");
   await page.keyboard.press("Tab");
   assert.equal(await page.locator(":focus").innerText(), "term 1");
-  await page.getByRole("button", { name: "a1 – a2" }).press("Space");
+  await page.getByRole("button", { name: "a1 – a2" }).press("Enter");
   await page.getByRole("button", { name: "Cut a1 → a2 only" }).waitFor();
   for (const flightMs of [320, 620]) {
     await page.getByRole("button", { name: "a3 → a1: k0=fig" }).press("Enter");

@@ -20,7 +20,7 @@ import { usePolled } from "./use-polled.ts";
 
 const SHORTCUTS: ShortcutList = [
   ["/", "search"],
-  ["Enter", "open the key in the search field, even if it was deleted"],
+  ["Enter", "open the search's only match, or else the key with exactly that name"],
   ["↑ ↓", "move through a list, or from the search field to the keys"],
   ["Home End", "first and last row"],
   ["Tab", "leave a list"],

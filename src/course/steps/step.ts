@@ -51,7 +51,7 @@ export function hasSymptom({ symptoms }: Pick<Step, "symptoms">, { outcome, proo
 export function adviceForAttempt(step: Pick<Step, "symptoms" | "advice">, attempt: Attempt): string {
   const { advice } = step;
   if (attempt.exception !== undefined)
-    return `First fix the exception that was printed. For the rule itself: ${advice}`;
+    return `First check whether the printed exception is the cause. For the rule itself: ${advice}`;
   if (hasSymptom(step, attempt)) return advice;
   return `Breaking this rule usually has a different symptom, so first look for another cause in the logs. For the rule itself: ${advice}`;
 }

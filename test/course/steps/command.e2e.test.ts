@@ -99,7 +99,7 @@ describe("keelson course steps", { concurrency: 2, timeout: 1_200_000 }, () => {
       const { results } = await steps(["hello", "--replica", "node main.mjs"], cwd);
       const { stdout } = await runKeelson(["trace", "why", results[0]?.attempt.directory ?? ""], { cwd });
       assert.match(stdout.match(/printed an exception: .*/)?.[0] ?? stdout, exception);
-      assert.match(stdout, /First fix the exception/);
+      assert.match(stdout, /First check whether the printed exception/);
       assert.doesNotMatch(stdout, /^ +at .*node:internal/m);
     });
   }

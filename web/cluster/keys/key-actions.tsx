@@ -56,8 +56,11 @@ export function Edit(props: KeyDialogProps & { readonly from: Bytes; readonly sa
       <p class="changes">
         <Changes before={replaced?.value} after={value} same="no change" />
       </p>
-      {conflict !== undefined && <ConflictView conflict={conflict} />}
-      <Condition replaced={replaced} hadLease={hasLease(original)} />
+      {conflict === undefined ? <Condition original={original} /> : <ConflictView conflict={conflict} />}
+      {hasLease(replaced) && <p class="quiet">The key keeps its lease.</p>}
+      {hasLease(original) && !hasLease(replaced) && (
+        <p class="problem">The key had a lease when you opened it, but will now never expire.</p>
+      )}
       {needsConfirmation && (
         <>
           <p class="problem" role="status">
@@ -77,21 +80,12 @@ export function Edit(props: KeyDialogProps & { readonly from: Bytes; readonly sa
   );
 }
 
-interface ConditionProps {
-  readonly replaced: KeyValue | undefined;
-  /** Whether the key had a lease when the dialog was opened. */
-  readonly hadLease: boolean;
-}
-
-function Condition({ replaced, hadLease }: ConditionProps): JSX.Element {
-  const losesLease = hadLease && !hasLease(replaced);
+function Condition({ original }: { readonly original: KeyValue | undefined }): JSX.Element {
   return (
-    <p class={losesLease ? "problem" : "quiet"}>
-      {replaced === undefined
+    <p class="quiet">
+      {original === undefined
         ? "The key is created without a lease, and only if it still doesn't exist."
-        : `The value is saved only if the key has not changed since revision ${count(replaced.modRevision)}.`}
-      {hasLease(replaced) && " The key keeps its lease."}
-      {losesLease && " The key had a lease when you opened it, but will now never expire."}
+        : `The value is saved only if the key has not changed since revision ${count(original.modRevision)}.`}
     </p>
   );
 }

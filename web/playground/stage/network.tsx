@@ -96,7 +96,7 @@ function usePointer(props: NetworkViewProps): { current: SVGSVGElement | null } 
       }
     };
     const pressKey = (event: KeyboardEvent) => {
-      if (event.key !== "Enter" && event.key !== " ") return;
+      if (event.key !== "Enter") return; // Space plays and pauses, also after a click has focused a link
       event.preventDefault();
       event.stopPropagation();
       click(event);
