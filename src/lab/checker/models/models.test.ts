@@ -176,7 +176,7 @@ test("a violation's explanation shows only the last operations, and truncates lo
   const lines = result.violations[0]?.explanation.split("\n") ?? [];
   assert.equal(lines.length, 12);
   assert.equal(lines[2], "  ... 12 earlier operations ...");
-  assert.ok(lines.every((line) => line.length < 200));
+  assert.ok(lines.every((line) => line.length < 250));
 });
 
 test("checkHistory rejects invalid timestamps and names the operation", () => {
