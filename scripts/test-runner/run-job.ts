@@ -10,8 +10,11 @@ export interface Job {
   readonly name: string;
   /** Relative to the working directory. */
   readonly files: readonly string[];
-  /** The job only computes, so it runs at a low priority, in the time that other jobs leave. */
-  readonly isBackground?: boolean;
+  /**
+   * How the job shares the machine. A background job only computes, so it runs at a low priority, in the time that the
+   * foreground jobs leave. Nothing runs beside an exclusive job.
+   */
+  readonly scheduling: "foreground" | "background" | "exclusive";
 }
 
 /** A test that failed or was skipped. */
@@ -48,11 +51,12 @@ const WHOLE_FILE = "the file as a whole";
 /** Runs a job. Unlike in Node's runner, a file fails if it has no tests or its process exits before the last test. */
 export async function runJob(job: Job, cwd: string): Promise<JobResult> {
   const began = performance.now();
-  const slowdown = job.isBackground ? BACKGROUND_SLOWDOWN : 1;
+  const isBackground = job.scheduling === "background";
+  const slowdown = isBackground ? BACKGROUND_SLOWDOWN : 1;
   const events = run({
     cwd,
     ...(job.files.length === 1 ? { files: job.files } : { files: [SHARED_PROCESS], argv: job.files }),
-    execArgv: [`--test-timeout=${TEST_TIMEOUT_MS * slowdown}`, ...(job.isBackground ? [LOW_PRIORITY] : [])],
+    execArgv: [`--test-timeout=${TEST_TIMEOUT_MS * slowdown}`, ...(isBackground ? [LOW_PRIORITY] : [])],
     signal: AbortSignal.timeout(JOB_TIMEOUT_MS * slowdown),
   });
   const tally = new Tally(job);

@@ -10,15 +10,17 @@ import { temporaryDirectory } from "../support/temporary-directory.ts";
 
 const SOUND = 'test("sound", () => console.log("noise"));';
 
-/** Runs the texts as the files 0.mjs, 1.mjs and so on of one job. */
-function runFiles(texts: readonly string[], env = {}) {
+const oneJob = (files: readonly string[]) => [{ name: files.join(), files, scheduling: "foreground" }];
+
+/** Runs the texts as the files 0.mjs, 1.mjs and so on. */
+function runFiles(texts: readonly string[], env = {}, divide = oneJob) {
   const cwd = temporaryDirectory();
   const files = texts.map((text, at) => {
     writeFileSync(path.join(cwd, `${at}.mjs`), `import { after, describe, test } from "node:test";\n${text}`);
     return `${at}.mjs`;
   });
   const main = `import { runTier } from "${import.meta.resolve("../../scripts/test-runner/run-tier.ts")}";
-    const jobs = ${JSON.stringify([{ name: files.join(), files }])};
+    const jobs = ${JSON.stringify(divide(files))};
     if (!(await runTier(jobs, { tier: "tiny", cwd: process.cwd(), slowest: 0 }))) process.exitCode = 1;`;
   writeFileSync(path.join(cwd, "main.mjs"), main);
   return spawnSync(process.execPath, ["main.mjs"], { cwd, env, encoding: "utf8" });
@@ -68,6 +70,18 @@ for (const [kind, others] of Object.entries({ "a process of its own": [], "a sha
     });
   });
 }
+
+test("no other job runs beside an exclusive job", () => {
+  const neighbour = `import { existsSync } from "node:fs"; test("after", () => { if (!existsSync("done")) throw 1; });`;
+  const exclusive = `import { spawnSync } from "node:child_process"; import { writeFileSync } from "node:fs";
+    test("slow", () => { for (const _ of "12345") spawnSync(process.execPath, ["-e", ""]); writeFileSync("done", ""); });`;
+  const kinds = ["foreground", "background", "exclusive"];
+  const { status, stdout } = runFiles([neighbour, neighbour, exclusive], {}, () =>
+    kinds.map((scheduling, at) => ({ name: scheduling, files: [`${at}.mjs`], scheduling })),
+  );
+  assert.match(stdout, /: 3 passed, 0 failed/);
+  assert.equal(status, 0);
+});
 
 test("every test file is in exactly one job", () => {
   const files = testFiles(ROOT);
