@@ -1,6 +1,7 @@
 // Checks that the CLI's database commands print exactly what etcdctl prints, both against etcd and against Keelson.
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
+import path from "node:path";
 import { after, before, describe, test } from "node:test";
 import { Cluster } from "../support/cluster/cluster.ts";
 import type { Product } from "../support/cluster/member-process.ts";
@@ -17,6 +18,7 @@ describe("the database commands print what etcdctl prints", { skip: skipWithout(
     const member = cluster.member(0);
     await member.kill();
     rmSync(member.dataDir, { recursive: true, force: true });
+    rmSync(path.join(cluster.directory, "copy.db"), { force: true }); // the CLI would keep another cluster's backup
     member.product = product;
     await cluster.startMembers();
     return transcript(program, cluster);

@@ -90,6 +90,7 @@ test("no control character in a scenario or report reaches the terminal", async 
   );
   writeFileSync(file, scenario.replace('"passes"', `{"oracle":"ghost","rule":"${marked}"}`));
   assertPrintable(await outputOf("replay"), "replay");
+  truncateSync(file); // a report may not replace a scenario
   await outputOf("simulate --seeds=1..2 --shard=1/1 --report");
   writeFileSync(file, readFileSync(file, "utf8").replace('"coverage": {', `$& "${marked}": 0,`));
   assertPrintable(await outputOf("merge"), "merge");
