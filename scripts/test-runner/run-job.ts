@@ -41,8 +41,8 @@ export interface JobResult {
 const TEST_TIMEOUT_MS = 300_000;
 /** A process may also hang after its last test, and Node's runner would wait forever. */
 const JOB_TIMEOUT_MS = 1_800_000;
-/** Both timeouts are this many times as long for a background job, which may get little CPU time. */
-const BACKGROUND_SLOWDOWN = 3;
+/** Both timeouts are this many times as long for a background job, which may get a seventh of a core. */
+const BACKGROUND_SLOWDOWN = 7;
 
 const LOW_PRIORITY = `--import=${import.meta.resolve("./low-priority.ts")}`;
 const SHARED_PROCESS = path.join(import.meta.dirname, "shared-process.ts");

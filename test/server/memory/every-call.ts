@@ -2,10 +2,9 @@
 //
 // The rows are in table.ts. Each reports the member's peak anonymous memory. To run one row:
 //
-//     node --test --test-name-pattern='^256 MiB: KV.Txn, read-only$' test/server/memory/every-call.e2e.test.ts
+//     node --test --test-name-pattern='^256 MiB: KV.Txn, read-only$' test/server/memory/every-call-256.e2e.test.ts
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import path from "node:path";
 import { after, before, test } from "node:test";
 import { GATEWAY_PATHS } from "../../../src/db/api/gateway/gateway-paths.ts";
 import { METHODS } from "../../../src/db/api/index.ts";
@@ -13,43 +12,44 @@ import { buildSiteIfStale } from "../../../src/platform/package/site/index.ts";
 import { ENDPOINT_PATHS } from "../../../src/server/http/endpoints.ts";
 import { UI_DATA_PATHS } from "../../../src/server/ui/serve-ui.ts";
 import { skipWithoutCgroups } from "../../deploy/cgroup.ts";
+import { ROOT } from "../../support/repository.ts";
 import { LimitedMember } from "./limited-member.ts";
 import { MIB, runRow } from "./run-row.ts";
 import { ROWS } from "./table.ts";
 
-const LIMITS = { "256 MiB": 256 * MIB, "1 GiB": 1024 * MIB };
 const REUSED_SHARE_MAX = 0.6;
 const skip = skipWithoutCgroups();
 
 /** The member that the previous row left for the next. */
-let current: { readonly limitBytes: number; readonly member: LimitedMember } | undefined;
+let current: LimitedMember | undefined;
 
-// Users run the bundle. A member that runs from the sources needs 35 MiB more, to strip their types.
-before(() => void execFileSync("npm", ["run", "-s", "setup"], { cwd: path.join(import.meta.dirname, "../../..") }));
-after(discardMember);
+/** Declares a test for each row. Each limit has its own file, because one takes about a quarter of an hour. */
+export function checkEveryCall(limitMib: number): void {
+  // Users run the bundle. A member that runs from the sources needs 35 MiB more, to strip their types.
+  before(() => void execFileSync("npm", ["run", "-s", "setup"], { cwd: ROOT }));
+  after(discardMember);
 
-test("the table has a row for every RPC and HTTP route", () => {
-  const covered = new Set(ROWS.map((row) => (row.transport === "GET" ? row.name.slice("GET ".length) : row.path)));
-  const served = [
-    ...METHODS.map((method) => method.path),
-    ...GATEWAY_PATHS.keys(),
-    ...ENDPOINT_PATHS,
-    ...UI_DATA_PATHS,
-  ];
-  assert.deepEqual(
-    served.filter((route) => !covered.has(route)),
-    [],
-  );
-  assert.equal(new Set(ROWS.map(({ name }) => name)).size, ROWS.length, "two rows have the same name");
-});
+  test("the table has a row for every RPC and HTTP route", () => {
+    const covered = new Set(ROWS.map((row) => (row.transport === "GET" ? row.name.slice("GET ".length) : row.path)));
+    const served = [
+      ...METHODS.map((method) => method.path),
+      ...GATEWAY_PATHS.keys(),
+      ...ENDPOINT_PATHS,
+      ...UI_DATA_PATHS,
+    ];
+    assert.deepEqual(
+      served.filter((route) => !covered.has(route)),
+      [],
+    );
+    assert.equal(new Set(ROWS.map(({ name }) => name)).size, ROWS.length, "two rows have the same name");
+  });
 
-for (const [limit, limitBytes] of Object.entries(LIMITS)) {
   for (const row of ROWS) {
-    test(`${limit}: ${row.name}`, { skip }, async (t) => {
+    test(`${limitMib} MiB: ${row.name}`, { skip }, async (t) => {
       if (row.name.startsWith("GET /ui")) await buildSiteIfStale();
       let isReusable = false;
       try {
-        await runRow(t, await memberWith(limitBytes), row);
+        await runRow(t, await memberWith(limitMib * MIB), row);
         isReusable = row.destructive !== true;
       } finally {
         if (!isReusable) await discardMember();
@@ -60,14 +60,13 @@ for (const [limit, limitBytes] of Object.entries(LIMITS)) {
 
 async function memberWith(limitBytes: number): Promise<LimitedMember> {
   // The allocator keeps much of the memory that earlier rows have used, and they are not meant to add up.
-  const isWorn = current !== undefined && current.member.peak.reset() > REUSED_SHARE_MAX * limitBytes;
-  if (current?.limitBytes !== limitBytes || isWorn) await discardMember();
-  current ??= { limitBytes, member: await LimitedMember.start(limitBytes) };
-  return current.member;
+  if (current !== undefined && current.peak.reset() > REUSED_SHARE_MAX * limitBytes) await discardMember();
+  current ??= await LimitedMember.start(limitBytes);
+  return current;
 }
 
 async function discardMember(): Promise<void> {
-  const member = current?.member;
+  const member = current;
   current = undefined;
   await member?.[Symbol.asyncDispose]();
 }
