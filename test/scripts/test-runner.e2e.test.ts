@@ -77,7 +77,7 @@ test("no other job runs beside an exclusive job", () => {
     test("slow", () => { for (const _ of "12345") spawnSync(process.execPath, ["-e", ""]); writeFileSync("done", ""); });`;
   const kinds = ["foreground", "background", "exclusive"];
   const { status, stdout } = runFiles([neighbour, neighbour, exclusive], {}, () =>
-    kinds.map((scheduling, at) => ({ name: scheduling, files: [`${at}.mjs`], scheduling })),
+    kinds.map((scheduling, at) => ({ name: `${at}.mjs`, files: [`${at}.mjs`], scheduling })),
   );
   assert.match(stdout, /: 3 passed, 0 failed/);
   assert.equal(status, 0);
