@@ -23,7 +23,7 @@ const skip = skipWithoutCgroups();
 /** The member that the previous row left for the next. */
 let current: LimitedMember | undefined;
 
-/** Declares a test for each row. Each limit has its own file, because one takes about a quarter of an hour. */
+/** Declares a test for each row. Each limit has its own file, because the runner limits the time of a file. */
 export function checkEveryCall(limitMib: number): void {
   // Users run the bundle. A member that runs from the sources needs 35 MiB more, to strip their types.
   before(() => void execFileSync("npm", ["run", "-s", "setup"], { cwd: ROOT }));
