@@ -85,9 +85,10 @@ const ROWS: readonly Row<string>[] = [
 ];
 
 const chosen = ROWS.filter(({ name }) => name.includes(flags.only));
-const figures = await measureInTurns(chosen, { keelson: ROOT, peer: release }, { rounds, onRow: () => undefined });
+const sides = { keelson: ROOT, peers: new Map([[peer, release]]) };
+const figures = await measureInTurns(chosen, sides, { rounds, onRow: () => undefined });
 const compared = figures.map(compare);
-console.log(markdownOf(compared, peer));
+console.log(markdownOf(compared));
 if (flags.json !== undefined) writeFileSync(flags.json, JSON.stringify({ peer, figures: compared }));
 
 /** Returns the side's cluster with `keys` keys, which is created at the first call. */

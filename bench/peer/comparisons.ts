@@ -16,8 +16,8 @@ import { measureIdle, measureLoad } from "./load-row.ts";
 import { fillKeys, LARGER_PUT_ROW, LOOP_ROWS, type LoopRow, loopRow, measureRow } from "./loop-rows.ts";
 import { natsVersion, skipWithoutNats, startNats } from "./nats.ts";
 import type { Figure } from "./report.ts";
-import { measureInTurns, type Pair, type Reading, type Row } from "./row.ts";
-import { measureCommand, measureStart } from "./start-rows.ts";
+import { measureInTurns, type Reading, type Row, type Sides } from "./row.ts";
+import { DEFAULT_PEER_URL_FLAGS, measureCommand, measureStart } from "./start-rows.ts";
 import { type Measured, percentiles } from "./throughput.ts";
 import { measureFanOut, measureWatchLatency, type WatchMeasured } from "./watch-rows.ts";
 
@@ -48,19 +48,19 @@ export interface Settings {
   /** Measures only BRIEF_ROWS. All rows still warm up, so that the results are comparable with a full run. */
   readonly brief: boolean;
   readonly secure: boolean;
+  /** The directory of a second version of etcd. */
+  readonly alsoEtcd?: string | undefined;
   /** Receives the figures of each row when it is done. */
   readonly onRow: (figures: readonly Figure[]) => void;
 }
 
 export interface Comparison {
-  /** Returns the peer product's name and version. */
-  readonly title: () => string;
   /** Returns a message if a required program is not installed, and otherwise false. */
   readonly missing: () => string | false;
   readonly run: (settings: Settings) => Promise<Figure[]>;
 }
 
-type Server = Pick<ClusterOptions, "product" | "checkout">;
+type Server = Pick<ClusterOptions, "product" | "checkout" | "etcdDirectory">;
 
 /** How the clusters of a group of rows differ from the others. */
 interface Setup {
@@ -72,30 +72,28 @@ interface Setup {
 const OWN: Server = { product: "keelson" };
 
 export const COMPARISONS: ReadonlyMap<string, Comparison> = new Map([
-  [
-    "etcd",
-    {
-      title: () => `etcd ${etcdVersion()}`,
-      missing: () => skipWithout("etcd"),
-      run: (settings) => compareWithProduct({ product: "etcd" }, settings),
-    },
-  ],
-  ["nats", { title: () => `NATS ${natsVersion()}`, missing: skipWithoutNats, run: compareWithNats }],
-  ["floor", { title: () => "baseline", missing: () => false, run: compareWithBaseline }],
-  ["keelson", { title: () => "keelson", missing: () => false, run: (settings) => compareWithProduct(OWN, settings) }],
-  [
-    "release",
-    {
-      title: () => `Keelson ${PREVIOUS_RELEASE.version}`,
-      missing: () => skipWithoutRelease(PREVIOUS_RELEASE.commit),
-      run: (settings) => compareWithProduct({ ...OWN, checkout: buildPreviousRelease() }, settings),
-    },
-  ],
+  ["etcd", { missing: () => skipWithout("etcd"), run: compareWithEtcd }],
+  ["nats", { missing: skipWithoutNats, run: compareWithNats }],
+  ["floor", { missing: () => false, run: compareWithBaseline }],
+  ["keelson", { missing: () => false, run: (settings) => compareWithServers(new Map([["keelson", OWN]]), settings) }],
+  ["release", { missing: () => skipWithoutRelease(PREVIOUS_RELEASE.commit), run: compareWithRelease }],
 ] satisfies [string, Comparison][]);
 
-async function compareWithProduct(peer: Server, settings: Settings): Promise<Figure[]> {
+function compareWithEtcd(settings: Settings): Promise<Figure[]> {
+  const peers = new Map<string, Server>();
+  for (const etcdDirectory of new Set([undefined, settings.alsoEtcd]))
+    peers.set(`etcd ${etcdVersion(etcdDirectory)}`, { product: "etcd", etcdDirectory });
+  return compareWithServers(peers, settings);
+}
+
+function compareWithRelease(settings: Settings): Promise<Figure[]> {
+  const release = { ...OWN, checkout: buildPreviousRelease() };
+  return compareWithServers(new Map([[`Keelson ${PREVIOUS_RELEASE.version}`, release]]), settings);
+}
+
+async function compareWithServers(peers: ReadonlyMap<string, Server>, settings: Settings): Promise<Figure[]> {
   const { secure } = settings;
-  const clusters = async (servers: AsyncDisposableStack, setup: Setup = {}): Promise<Pair<Cluster>> => {
+  const clusters = async (servers: AsyncDisposableStack, setup: Setup = {}): Promise<Sides<Cluster>> => {
     const start = async (server: Server): Promise<Cluster> => {
       const options = { ...server, size: 3, secure: setup.secure ?? secure };
       const cluster = servers.use(await (setup.links?.startCluster(options) ?? Cluster.create(options)));
@@ -104,7 +102,9 @@ async function compareWithProduct(peer: Server, settings: Settings): Promise<Fig
       await fillKeys(cluster);
       return cluster;
     };
-    return { keelson: await start(OWN), peer: await start(peer) };
+    const sides = { keelson: await start(OWN), peers: new Map<string, Cluster>() };
+    for (const [name, server] of peers) sides.peers.set(name, await start(server));
+    return sides;
   };
   const figures = await measureChosen(clusterRows(settings), clusters, settings);
   for (const roundTripMs of ROUND_TRIPS_MS) {
@@ -123,14 +123,15 @@ async function compareWithProduct(peer: Server, settings: Settings): Promise<Fig
     for (const [rows, setup] of groups)
       figures.push(...(await measureChosen(rows, (servers) => clusters(servers, setup), settings)));
   }
-  const products = async (): Promise<Pair<Server>> => ({ keelson: OWN, peer });
+  const products = async (): Promise<Sides<Server>> => ({ keelson: OWN, peers });
   return [...figures, ...(await measureChosen(newClusterRows(settings), products, settings))];
 }
 
 function compareWithNats(settings: Settings): Promise<Figure[]> {
-  const start = async (servers: AsyncDisposableStack): Promise<Pair<() => Promise<Target>>> => {
+  const start = async (servers: AsyncDisposableStack): Promise<Sides<() => Promise<Target>>> => {
     const cluster = servers.use(await Cluster.start({ product: "keelson", size: 3 }));
-    return { keelson: () => targetOf(cluster), peer: servers.use(await startNats()).target };
+    const { target } = servers.use(await startNats());
+    return { keelson: () => targetOf(cluster), peers: new Map([[`NATS ${natsVersion()}`, target]]) };
   };
   return measureChosen(
     programRows((target: () => Promise<Target>) => target(), settings),
@@ -142,13 +143,14 @@ function compareWithNats(settings: Settings): Promise<Figure[]> {
 function compareWithBaseline(settings: Settings): Promise<Figure[]> {
   type Side = (seconds: number) => Promise<Pick<Measured, "perSecond" | "p50" | "p99" | "latencies">>;
   const put = loopRow("put, 1 client");
-  const start = async (servers: AsyncDisposableStack): Promise<Pair<Side>> => {
+  const start = async (servers: AsyncDisposableStack): Promise<Sides<Side>> => {
     const cluster = servers.use(await Cluster.start({ product: "keelson", size: 3 }));
     const floor = servers.use(await Floor.start());
     await fillKeys(cluster);
     // Warm up the JIT with the other workloads, as happens in the comparison with etcd.
     for (const row of LOOP_ROWS) await measureRow(cluster, row, settings.seconds);
-    return { keelson: (seconds) => measureRow(cluster, put, seconds), peer: (seconds) => floor.measure(seconds) };
+    const baseline: Side = (seconds) => floor.measure(seconds);
+    return { keelson: (seconds) => measureRow(cluster, put, seconds), peers: new Map([["baseline", baseline]]) };
   };
   const row = warmedRow(put.name, settings, async (side: Side, seconds) => rateAndLatency(await side(seconds)));
   return measureChosen([row], start, settings);
@@ -157,7 +159,7 @@ function compareWithBaseline(settings: Settings): Promise<Figure[]> {
 /** Starts the servers only if a row is chosen, and stops them afterwards. */
 async function measureChosen<Side>(
   rows: readonly Row<Side>[],
-  start: (servers: AsyncDisposableStack) => Promise<Pair<Side>>,
+  start: (servers: AsyncDisposableStack) => Promise<Sides<Side>>,
   { only, brief, rounds, onRow }: Settings,
 ): Promise<Figure[]> {
   const chosen = rows.filter(({ name }) => name.includes(only));
@@ -247,8 +249,13 @@ function newClusterRows({ keys, secure, seconds }: Settings): Row<Server>[] {
       ];
     },
   });
+  const startRow = (url: string, flags: readonly string[]): Row<Server> => ({
+    name: `startup of a single member with ${url}`,
+    measure: async (server) => [["time", await measureStart({ ...server, flags }), "s"]],
+  });
   return [
-    { name: "startup of an empty member", measure: async (server) => [["time", await measureStart(server), "s"]] },
+    startRow("the default peer URL", DEFAULT_PEER_URL_FLAGS),
+    startRow("its own peer URL", []),
     {
       name: "put, 1 client, just after startup",
       async measure(server) {

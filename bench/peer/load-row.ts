@@ -7,7 +7,7 @@ import { fill, IN_FLIGHT } from "./fill.ts";
 import { connectTo } from "./throughput.ts";
 import { anonymousBytes, bytesOnDisk, residentBytes } from "./usage.ts";
 
-type Kind = Pick<ClusterOptions, "product" | "checkout" | "secure">;
+type Kind = Pick<ClusterOptions, "product" | "checkout" | "etcdDirectory" | "secure">;
 
 export interface Loaded {
   readonly perSecond: number;

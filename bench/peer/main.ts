@@ -1,8 +1,9 @@
 // `npm run bench`: three members of Keelson and three of a peer product on this machine, measured alternately with the
 // same client.
 
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import os from "node:os";
+import path from "node:path";
 import { parseArgs } from "node:util";
 import { bundlePrograms } from "../bundles.ts";
 import { fail, positiveNumber, wholeNumber } from "../command-line.ts";
@@ -18,6 +19,7 @@ Compares three-member clusters of Keelson and a peer product, alternately, with 
   --peer floor      sequential puts, compared with a baseline that only sends and syncs the bytes
   --peer release    the previous release's server, with the current client on both sides
   --peer keelson    Keelson against itself, which shows the measurement noise
+  --also-etcd DIR   with --peer etcd: also measure the etcd in this directory, in the same rounds
   --quick           short rounds, 20,000 keys: a first impression in a few minutes
   --rounds N        rounds of every row (5; quick: 2); a load of more than 100,000 keys has one
   --seconds N       length of a round (5; quick: 2)
@@ -35,6 +37,7 @@ Ratios above 1 mean that keelson is better. Results are reliable only on an idle
 const { values } = parseArgs({
   options: {
     peer: { type: "string", default: "etcd" },
+    "also-etcd": { type: "string" },
     quick: { type: "boolean", default: false },
     rounds: { type: "string" },
     seconds: { type: "string" },
@@ -48,7 +51,7 @@ const { values } = parseArgs({
   },
 });
 
-const { quick, only, brief, tls: secure } = values;
+const { quick, only, brief, tls: secure, "also-etcd": alsoEtcd } = values;
 const rounds = wholeNumber("rounds", values.rounds ?? (quick ? "2" : "5"));
 const seconds = positiveNumber("seconds", values.seconds ?? (quick ? "2" : "5"));
 const keys = (values.keys ?? (quick ? "20000" : "10000,100000"))
@@ -68,27 +71,30 @@ async function run(peer: string): Promise<void> {
   if (rounds === 0) fail("--rounds must be at least 1");
   if ((peer === "nats" || peer === "floor") && (secure || brief || values.keys !== undefined))
     fail(`--peer ${peer} does not support --tls, --brief or --keys`);
+  if (alsoEtcd !== undefined && peer !== "etcd") fail("--also-etcd needs --peer etcd");
+  if (alsoEtcd !== undefined && !existsSync(path.join(alsoEtcd, "etcd")))
+    fail(`--also-etcd ${alsoEtcd}: the directory does not contain etcd`);
   const missing = comparison.missing();
   if (missing !== false) fail(missing);
   bundlePrograms();
-  const name = comparison.title();
   const compared: Compared[] = [];
   const onRow = (figures: readonly Figure[]): void => {
     const row = figures.map(compare);
     const isFirst = compared.length === 0;
     compared.push(...row);
-    console.log(values.markdown ? markdownOf(row, isFirst ? name : undefined) : tableOf(row, name));
-    writeJson(name, compared);
+    console.log(values.markdown ? markdownOf(row, { withHead: isFirst }) : tableOf(row));
+    writeJson(compared);
   };
-  const figures = await comparison.run({ rounds, seconds, keys, only, brief, secure, onRow });
+  const figures = await comparison.run({ rounds, seconds, keys, only, brief, secure, alsoEtcd, onRow });
   if (figures.length === 0) fail(`--only ${only}: no row's name contains this`);
 }
 
-function writeJson(name: string, compared: readonly Compared[]): void {
+function writeJson(compared: readonly Compared[]): void {
   if (values.json === undefined) return;
   const machine = { cpu: os.cpus()[0]?.model, cores: os.cpus().length, kernel: os.release(), node: process.version };
+  const peer = [...new Set(compared.map(({ peerName }) => peerName))].join(" and ");
   writeFileSync(
     values.json,
-    `${JSON.stringify({ peer: name, rounds, seconds, machine, figures: compared }, undefined, 2)}\n`,
+    `${JSON.stringify({ peer, rounds, seconds, machine, figures: compared }, undefined, 2)}\n`,
   );
 }

@@ -3,13 +3,15 @@
 import { median } from "../../src/base/index.ts";
 import { formatTable } from "../../src/platform/terminal/index.ts";
 
-/** One metric of a row, for both products. */
+/** One metric of a row, for Keelson and one peer. */
 export interface Figure {
   readonly row: string;
   readonly figure: string;
   readonly unit: string;
   /** Whether more is better. */
   readonly higherIsBetter: boolean;
+  /** The name and version of the peer. */
+  readonly peerName: string;
   /** One value per round. */
   readonly keelson: readonly number[];
   readonly peer: readonly number[];
@@ -31,24 +33,30 @@ export function compare(figure: Figure): Compared {
   return { ...figure, keelsonMedian, peerMedian, ratio };
 }
 
-export function tableOf(figures: readonly Compared[], peer: string): string {
-  const rows = figures.map(({ row, figure, unit, keelsonMedian, peerMedian, ratio }, at) => [
-    row === figures[at - 1]?.row ? "" : row,
-    figure,
-    `${short(keelsonMedian)} ${unit}`,
-    `${short(peerMedian)} ${unit}`,
-    times(ratio),
-  ]);
-  return formatTable({ head: ["workload", "metric", "keelson", peer, "ratio"], rows });
+export function tableOf(figures: readonly Compared[]): string {
+  const [head = [], ...rows] = cellsOf(figures);
+  return formatTable({ head, rows: rows.map((row, at) => (row[0] === rows[at - 1]?.[0] ? row.with(0, "") : row)) });
 }
 
-/** Formats the results as a Markdown table. If `peer` is undefined, omits the header to continue an earlier table. */
-export function markdownOf(figures: readonly Compared[], peer: string | undefined): string {
-  const lines = figures.map(({ row, figure, unit, keelsonMedian, peerMedian, ratio }) => {
-    return `| ${row} | ${figure} | ${short(keelsonMedian)} ${unit} | ${short(peerMedian)} ${unit} | ${times(ratio)} |`;
-  });
-  if (peer === undefined) return lines.join("\n");
-  return [`| workload | metric | keelson | ${peer} | ratio |`, "|---|---|---:|---:|---:|", ...lines].join("\n");
+/** Formats the results as a Markdown table. Without its head, it continues an earlier table. */
+export function markdownOf(figures: readonly Compared[], { withHead = true } = {}): string {
+  const [head = [], ...rows] = cellsOf(figures);
+  const lineOf = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
+  const rule = `|---|---|${"---:|".repeat(head.length - 2)}`;
+  return [...(withHead ? [lineOf(head), rule] : []), ...rows.map(lineOf)].join("\n");
+}
+
+/** Returns the head and a row for each metric, which has a value and a ratio for each peer. */
+function cellsOf(figures: readonly Compared[]): string[][] {
+  const names = [...new Set(figures.map(({ peerName }) => peerName))];
+  const rows = figures
+    .filter(({ peerName }) => peerName === names[0])
+    .map(({ row, figure, unit, keelsonMedian }) => {
+      const peers = figures.filter((one) => one.row === row && one.figure === figure);
+      const cells = peers.flatMap(({ peerMedian, ratio }) => [`${short(peerMedian)} ${unit}`, times(ratio)]);
+      return [row, figure, `${short(keelsonMedian)} ${unit}`, ...cells];
+    });
+  return [["workload", "metric", "keelson", ...names.flatMap((name) => [name, "ratio"])], ...rows];
 }
 
 /** Formats a ratio. It is NaN, and left blank, if both values are zero, as with failure counts. */

@@ -1,4 +1,4 @@
-// Defines a benchmark row (one workload), and measures it alternately on Keelson and on the peer product.
+// Defines a benchmark row (one workload), and measures it alternately on Keelson and on its peers.
 import { quantile } from "../../src/base/index.ts";
 import { progress } from "../command-line.ts";
 import type { Figure } from "./report.ts";
@@ -16,15 +16,16 @@ export interface Row<Side> {
   readonly name: string;
   /** Runs one round against one product. Must return the same set of metrics every time. */
   readonly measure: (side: Side) => Promise<readonly Reading[]>;
-  /** Runs before the measurement, so that JIT compilation and cache warming are excluded for both products. */
+  /** Runs before the measurement, so that JIT compilation and cache warming are excluded for every side. */
   readonly warmUp?: (side: Side) => Promise<unknown>;
   /** Limits the number of rounds, for a workload that takes minutes. */
   readonly roundsMax?: number;
 }
 
-export interface Pair<Side> {
+export interface Sides<Side> {
   readonly keelson: Side;
-  readonly peer: Side;
+  /** By name and version. Each is compared with the same rounds of Keelson. */
+  readonly peers: ReadonlyMap<string, Side>;
 }
 
 interface TurnOptions<Side> {
@@ -37,13 +38,13 @@ interface TurnOptions<Side> {
 /** Warms up all rows, and then measures each. The sides take turns going first. */
 export async function measureInTurns<Side>(
   rows: readonly Row<Side>[],
-  sides: Pair<Side>,
+  sides: Sides<Side>,
   { rounds, onRow, isMeasured = () => true }: TurnOptions<Side>,
 ): Promise<Figure[]> {
   for (const { name, warmUp } of rows) {
     if (warmUp === undefined) continue;
     progress(`warming up: ${name}`);
-    for (const side of [sides.keelson, sides.peer]) await warmUp(side);
+    for (const side of [sides.keelson, ...sides.peers.values()]) await warmUp(side);
   }
   const figures: Figure[] = [];
   for (const row of rows.filter(isMeasured)) {
@@ -62,22 +63,23 @@ export function orderInRound<Side>(sides: readonly Side[], round: number): Side[
 
 async function measureFigures<Side>(
   { name, measure }: Row<Side>,
-  sides: Pair<Side>,
+  sides: Sides<Side>,
   rounds: number,
 ): Promise<Figure[]> {
-  const readings: Pair<Reading[]> = { keelson: [], peer: [] };
+  const own = { side: sides.keelson, readings: [] as Reading[] };
+  const peers = [...sides.peers].map(([peerName, side]) => ({ peerName, side, readings: [] as Reading[] }));
   for (let round = 0; round < rounds; round++) {
     progress(`${name}: round ${round + 1} of ${rounds}`);
-    for (const side of orderInRound(["keelson", "peer"] as const, round))
-      readings[side].push(...(await measure(sides[side])));
+    for (const { side, readings } of orderInRound([own, ...peers], round)) readings.push(...(await measure(side)));
   }
-  const units = new Map(readings.keelson.map(([figure, , unit]) => [figure, unit]));
-  return [...units].map(([figure, unit]) => {
+  const units = new Map(own.readings.map(([figure, , unit]) => [figure, unit]));
+  return [...units].flatMap(([figure, unit]) => {
     const valuesOf = (all: readonly Reading[]) => all.flatMap(([one, value]) => (one === figure ? [value] : []));
-    const keelson = valuesOf(readings.keelson);
-    const peer = valuesOf(readings.peer);
-    const pooled = figure === "p99" && { pooled: { keelson: p99Of(readings.keelson), peer: p99Of(readings.peer) } };
-    return { row: name, figure, unit, higherIsBetter: unit === "/s", keelson, peer, ...pooled };
+    const metric = { row: name, figure, unit, higherIsBetter: unit === "/s", keelson: valuesOf(own.readings) };
+    return peers.map(({ peerName, readings }) => {
+      const pooled = figure === "p99" && { pooled: { keelson: p99Of(own.readings), peer: p99Of(readings) } };
+      return { ...metric, peerName, peer: valuesOf(readings), ...pooled };
+    });
   });
 }
 

@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { cpSync } from "node:fs";
 import path from "node:path";
 import { promisify } from "node:util";
+import { DEFAULT_PEER_URL } from "../../src/server/config/flags.ts";
 import { Cluster, type ClusterOptions } from "../../test/support/cluster/cluster.ts";
 import { ROOT } from "../../test/support/repository.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
@@ -10,20 +11,27 @@ import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 /** The number of runs. The fastest is reported, because the others were slowed down only by other processes. */
 const COMMANDS = 10;
 
+/** No peer can reach a member that advertises the default URL, so Keelson need not wait to hear from one. */
+export const DEFAULT_PEER_URL_FLAGS = [
+  ...["--initial-advertise-peer-urls", DEFAULT_PEER_URL],
+  ...["--initial-cluster", `m1=${DEFAULT_PEER_URL}`],
+];
+
 const run = promisify(execFile);
 
 let packageRoot: string | undefined;
 
 /** The time of `keelson get` or `etcdctl get`, in ms. */
-export async function measureCommand({ product, members }: Cluster): Promise<number> {
-  const program = product === "keelson" ? await packagedLauncher() : "etcdctl";
+export async function measureCommand(cluster: Cluster): Promise<number> {
+  const { product, clientUrl, etcdDirectory = "" } = cluster.member(0);
+  const program = product === "keelson" ? await packagedLauncher() : path.join(etcdDirectory, "etcdctl");
   const PATH = [path.dirname(process.execPath), process.env["PATH"]].join(path.delimiter);
   const env = {
     ...process.env,
     PATH,
     XDG_CACHE_HOME: packageRoot,
     ETCDCTL_API: "3",
-    ETCDCTL_ENDPOINTS: members[0]?.clientUrl,
+    ETCDCTL_ENDPOINTS: clientUrl,
   };
   const times: number[] = [];
   for (let count = 0; count < COMMANDS; count++) {

@@ -6,14 +6,17 @@ import path from "node:path";
 import { test } from "node:test";
 import { applicationRows } from "../../bench/peer/application-rows.ts";
 import { measureClient } from "../../bench/peer/client-rows.ts";
+import { COMPARISONS } from "../../bench/peer/comparisons.ts";
 import { DelayedLinks } from "../../bench/peer/delayed-links.ts";
 import { limitedMemoryRows, limitMemory, swapRow } from "../../bench/peer/deployment-rows.ts";
 import { Floor, RECORD } from "../../bench/peer/floor.ts";
 import { measureLightUse } from "../../bench/peer/light-row.ts";
 import { loopRow, measureRow } from "../../bench/peer/loop-rows.ts";
 import { skipWithoutNats, startNats } from "../../bench/peer/nats.ts";
+import { compare, markdownOf } from "../../bench/peer/report.ts";
 import { Cluster } from "../support/cluster/cluster.ts";
 import { eventually } from "../support/eventually.ts";
+import { ETCD_35, etcdVersion, skipWithout, skipWithoutEtcd35 } from "../support/system-programs.ts";
 
 test("the NATS benchmark writes to a file-backed bucket with three replicas", {
   skip: skipWithoutNats(),
@@ -26,6 +29,22 @@ test("the NATS benchmark writes to a file-backed bucket with three replicas", {
   const { replicas, storage } = await nats.bucket.status();
   assert.deepEqual({ replicas, storage }, { replicas: 3, storage: "file" });
   await eventually("a replica has the value", async () => (await nats.bucket.get("bench/0"))?.length === 256);
+});
+
+test("one run compares two versions of etcd with the same rounds of Keelson", {
+  skip: skipWithout("etcd") || skipWithoutEtcd35(),
+}, async () => {
+  const settings = { rounds: 1, seconds: 1, keys: [], brief: false, secure: false, onRow: () => undefined };
+  const { run } = COMPARISONS.get("etcd") ?? assert.fail();
+  const figures = await run({ ...settings, only: "default peer URL", alsoEtcd: ETCD_35 });
+  const names = [...new Set([etcdVersion(), etcdVersion(ETCD_35)])].map((version) => `etcd ${version}`);
+  assert.deepEqual(
+    figures.map(({ peerName, keelson, peer }) => [peerName, keelson, peer.length]),
+    names.map((name) => [name, figures[0]?.keelson, 1]),
+  );
+  const [head, , ...rows] = markdownOf(figures.map(compare)).split("\n");
+  assert.equal(head, `| workload | metric | keelson | ${names.join(" | ratio | ")} | ratio |`);
+  assert.equal(rows.length, 1);
 });
 
 test("with delayed links, a put and the latency probe each take at least the round-trip time", async () => {

@@ -59,9 +59,9 @@ export function skipWithoutEtcd35(): string | false {
   return !existsSync(ETCD_35) && `${ETCD_35} not found; on Debian: .ci/from-testing etcd-3.5`;
 }
 
-/** The version of the etcd on the PATH, such as 3.4.23. */
-export function etcdVersion(): string {
-  const { stdout } = spawnSync("etcd", ["--version"], { encoding: "utf8" });
+/** The version of the etcd in a directory or on the PATH, such as 3.4.23. */
+export function etcdVersion(directory = ""): string {
+  const { stdout } = spawnSync(path.join(directory, "etcd"), ["--version"], { encoding: "utf8" });
   return /^etcd Version: (\S+)/.exec(stdout)?.[1] ?? "unknown";
 }
 

@@ -32,6 +32,8 @@ export interface ClusterOptions {
   readonly product: Product;
   /** The checkout of a release that the members run. Default: this repository. */
   readonly checkout?: string;
+  /** The directory of the etcd that the members run. Default: the first on the PATH. */
+  readonly etcdDirectory?: string | undefined;
   /** The number of members. Default: 1. */
   readonly size?: number;
   /** One for each member. Replaces `size` and `proxied`. */
@@ -93,6 +95,7 @@ export class Cluster implements AsyncDisposable {
     const security = secure ? await secureFlags(directory, hostNames) : undefined;
     for (const [index, member] of members.entries()) {
       member.checkout = options.checkout;
+      member.etcdDirectory = options.etcdDirectory;
       member.addFlags(...initialClusterFlags(members, "new"), ...(security?.flags[index] ?? []), ...flags);
       if (security !== undefined) callWith(member.clientUrl, security.root);
     }

@@ -35,12 +35,14 @@ export class MemberProcess {
   readonly clientUrl: string;
   readonly logFile: string;
 
-  // A change of these four takes effect at the next start.
+  // A change of these five takes effect at the next start.
   product: Product;
   flags: readonly string[];
   prefix: readonly string[];
   /** The checkout of a release to run, or undefined to run this repository. */
   checkout: string | undefined;
+  /** The directory of the etcd to run, or undefined to run the first on the PATH. */
+  etcdDirectory: string | undefined;
   /** Whether to print the end of the log if the member exits unexpectedly. */
   reportsExit = true;
 
@@ -95,7 +97,10 @@ export class MemberProcess {
   /** Starts the process, and doesn't wait until it serves. */
   start(): void {
     if (this.isRunning) throw new Error(`${this.name} is already running`);
-    const command = this.product === "etcd" ? ["etcd"] : [path.join(this.checkout ?? ROOT, "bin/keelson"), "serve"];
+    const command =
+      this.product === "etcd"
+        ? [path.join(this.etcdDirectory ?? "", "etcd")]
+        : [path.join(this.checkout ?? ROOT, "bin/keelson"), "serve"];
     const [program = "", ...words] = [...this.prefix, ...command, ...this.flags];
     const child = spawn(program, words, { stdio: ["ignore", "pipe", "pipe"], env: inheritedEnvironment() });
     killOnExit(child);
