@@ -49,8 +49,9 @@ export function checkEveryCall(limitMib: number): void {
       if (row.name.startsWith("GET /ui")) await buildSiteIfStale();
       let isReusable = false;
       try {
-        await runRow(t, await memberWith(limitMib * MIB), row);
-        isReusable = row.destructive !== true;
+        const { wasOverloaded } = await runRow(t, await memberWith(limitMib * MIB), row);
+        // An overloaded member still has requests of the closed connections, and may reject the next row's fixtures.
+        isReusable = row.destructive !== true && !wasOverloaded;
       } finally {
         if (!isReusable) await discardMember();
       }

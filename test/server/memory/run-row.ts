@@ -20,11 +20,12 @@ const POLL_MS = 20;
 /** Stays below the member's backlog of unaccepted connections. */
 const CONNECTING_MAX = 100;
 
-export async function runRow(t: TestContext, member: LimitedMember, row: Row): Promise<void> {
+export async function runRow(t: TestContext, member: LimitedMember, row: Row): Promise<{ wasOverloaded: boolean }> {
   for (const fixture of row.needs ?? []) await member.load(fixture);
   const run = new Run(member, row);
   try {
     await run.perform();
+    return { wasOverloaded: run.wasOverloaded };
   } catch (cause) {
     // Connections break a moment before the exit of the process is reported.
     await Promise.race([member.process.ended(), delay(500)]);
@@ -59,6 +60,10 @@ class Run {
     }
     await this.#probe();
     this.#checkOutcomes();
+  }
+
+  get wasOverloaded(): boolean {
+    return [...this.#callers, ...this.#stalled].some(({ outcome }) => outcome?.text.includes("too many requests"));
   }
 
   summary(): string {
