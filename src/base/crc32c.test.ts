@@ -33,7 +33,7 @@ test("crc32c matches a bitwise implementation for whole arrays of various length
 
 const nodeCrc32c: NativeCrc32c = Reflect.get(zlib, "crc32c");
 
-test("Node's native CRC-32C gives the same checksums", { skip: !nodeCrc32c && "Node has none" }, (t) => {
+test("Node's native CRC-32C gives the same checksums", { skip: !nodeCrc32c && "needs zlib.crc32c" }, (t) => {
   const prng = new Prng("crc32c");
   const bytes = Uint8Array.from({ length: 5000 }, () => prng.uint32()).subarray(3);
   const ranges = Array.from({ length: 200 }, (_, at) => ({ before: prng.uint32(), from: at % 3, to: 2 + 25 * at }));
