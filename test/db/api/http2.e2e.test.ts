@@ -31,7 +31,8 @@ class Http2Client implements Disposable {
   readonly #session: http2.ClientHttp2Session;
 
   constructor({ address }: ServedMember, settings: http2.Settings = {}) {
-    this.#session = http2.connect(`http://${address}`, { settings });
+    // Node.js 26.0 drops responses while its own unsent data exceeds this limit, in MB.
+    this.#session = http2.connect(`http://${address}`, { settings, maxSessionMemory: 1000 });
     this.#session.on("error", () => undefined);
   }
 
