@@ -1,22 +1,19 @@
 // Generates the Markdown blocks of the pages in docs/evidence from stored measurement results.
 //
 // A block lies between `<!-- begin: NAME -->` and `<!-- end -->`. It says "Not measured yet" until every part (a single
-// benchmark or test run) that it needs has a result. Every page also has the block `commands`, which lists each part's
-// command, duration, commit and hardware.
+// benchmark or test run) that it needs has a result. Every page also has the block `commands`, which names the page's
+// commit and machine, and lists each part's command and duration.
+import assert from "node:assert/strict";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
-/** The code and the machine that a part's result comes from. */
+/** The code and the machine that all results of a page come from. */
 export interface Origin {
   /** The version of the release for which it was measured. */
   readonly release: string;
   readonly commit: string;
   /** The hardware and the Node version. */
   readonly machine: string;
-  /** The value of --seeds, if it was given. */
-  readonly seeds?: number | undefined;
-  /** How long the part ran; for a resumed part, only since it was resumed. Absent while the part is unfinished. */
-  readonly minutes?: number;
 }
 
 /** The fields of a result that the table of commands shows. */
@@ -27,11 +24,12 @@ export interface Run {
   readonly peer?: string;
 }
 
-type Origins = Partial<Record<string, Origin>>;
-
 /** The content of docs/evidence/PAGE/results.json. `Results` has one field for each part. */
 export interface Measurement<Results> {
-  readonly origins: Origins;
+  /** Absent before the first measurement. */
+  readonly origin?: Origin;
+  /** How long each part ran; for a resumed part, only since it was resumed. */
+  readonly minutes: Record<string, number>;
   readonly results: Partial<Results>;
 }
 
@@ -57,13 +55,13 @@ export function resultsPath(root: string, { name }: { readonly name: string }): 
 /** Reads a page's stored results, which are empty before the first measurement. */
 export function readMeasurement<Results>(root: string, page: Page<Results>): Measurement<Results> {
   const file = resultsPath(root, page);
-  return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : { origins: {}, results: {} };
+  return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : { minutes: {}, results: {} };
 }
 
 /** Returns the outdated files, each with its regenerated text. Throws if a block's markers are missing. */
 export function outdatedFiles<Results>(root: string, page: Page<Results>): ReadonlyMap<string, string> {
   const measurement = readMeasurement(root, page);
-  const { origins, results } = measurement;
+  const { origin, results } = measurement;
   const blocks = [commandsBlock(page, measurement), ...page.blocks];
   const outdated = new Map<string, string>();
   for (const [file, own] of Map.groupBy(blocks, (block) => block.file ?? `docs/evidence/${page.name}.md`)) {
@@ -74,19 +72,13 @@ export function outdatedFiles<Results>(root: string, page: Page<Results>): Reado
       if (!marked.test(text)) throw new Error(`${file} lacks the markers of the block ${name}`);
       const isMeasured = Object.keys(results).length > 0 && needs.every((part) => results[part] !== undefined);
       const paragraphs = isMeasured ? [...write(results as Results)] : ["Not measured yet."];
-      if (isMeasured && file === "README.md") paragraphs.push(describeOrigins(origins, needs));
+      if (isMeasured && file === "README.md") paragraphs.push(describeOrigin(origin));
       const body = paragraphs.join("\n\n");
       text = text.replace(marked, (_, begin, end) => `${begin}\n${body}\n\n${end}`);
     }
     if (text !== before) outdated.set(file, text);
   }
   return outdated;
-}
-
-/** Returns a phrase such as "release 0.3.0". It names several releases while a new one is only partly measured. */
-export function describeReleases(origins: Origins): string {
-  const releases = new Set(Object.keys(origins).map((part) => originOf(origins, part).release));
-  return [...releases].map((release) => `release ${release}`).join(" and ");
 }
 
 /** Rewrites the files that differ from the results. */
@@ -108,42 +100,25 @@ export function grouped(value: number | string): string {
   return Math.round(Number(value)).toLocaleString("en-US");
 }
 
-function commandsBlock<Results>({ name }: Page<Results>, { origins, results }: Measurement<Results>): Block<Results> {
+function commandsBlock<Results>({ name }: Page<Results>, measurement: Measurement<Results>): Block<Results> {
+  const { origin, minutes, results } = measurement;
   const write = (): readonly string[] => {
-    const parts = Object.keys(origins);
-    const minutesOf = (part: string): number => originOf(origins, part).minutes ?? 0;
     const rows = Object.entries(results as Record<string, Run>).map(([part, { command, peer = "" }]) => [
       part,
       `\`${command}\``,
       peer,
-      minutesOf(part).toFixed(1),
+      minutes[part]?.toFixed(1) ?? "",
     ]);
-    const total = parts.reduce((sum, part) => sum + minutesOf(part), 0);
+    const total = Object.values(minutes).reduce((sum, own) => sum + own, 0);
     return [
-      `${describeOrigins(origins, parts)} The raw data is in [results.json](${name}/results.json).`,
+      `${describeOrigin(origin)} The raw data is in [results.json](${name}/results.json).`,
       markdownTable(["part", "command", "compared with", "minutes"], [...rows, ["total", "", "", total.toFixed(1)]]),
     ];
   };
   return { name: "commands", needs: [], write };
 }
 
-/** Describes the commit and machine of the results, in one sentence per release. Names the parts if they differ. */
-function describeOrigins(origins: Origins, parts: readonly string[]): string {
-  const placeOf = (part: string): string => {
-    const { commit, machine } = originOf(origins, part);
-    return `at commit ${commit.slice(0, 7)}, on ${machine}`;
-  };
-  const sentences = [...Map.groupBy(parts, (part) => originOf(origins, part).release)].map(([release, ofRelease]) => {
-    const clauses = [...Map.groupBy(ofRelease, placeOf)].map(([place, own]) =>
-      own.length === parts.length ? place : `${place} (${own.map((part) => `\`${part}\``).join(", ")})`,
-    );
-    return `Measured for release ${release} ${clauses.join("; ")}.`;
-  });
-  return sentences.join(" ");
-}
-
-function originOf(origins: Origins, part: string): Origin {
-  const origin = origins[part];
-  if (origin === undefined) throw new Error(`the result of ${part} has no origin`);
-  return origin;
+export function describeOrigin(origin: Origin | undefined): string {
+  const { release, commit, machine } = origin ?? assert.fail("the results have no origin");
+  return `Measured for release ${release} at commit ${commit.slice(0, 7)}, on ${machine}.`;
 }

@@ -7,20 +7,20 @@ import { parseArgs } from "node:util";
 import { messageOf } from "../../src/base/index.ts";
 import { ROOT } from "../../test/support/repository.ts";
 import { ETCD_35 } from "../../test/support/system-programs.ts";
-import { outdatedFiles, type Page, writePages } from "./blocks.ts";
+import { outdatedFiles, type Page, readMeasurement, writePages } from "./blocks.ts";
 import { checkOut, hasUncommittedCode, resolveCommit } from "./checkout.ts";
 import { abortOnSignals, parseCount, parseMinutes } from "./command-line.ts";
-import { describeStatus, measureParts, type Selection, unfinishedCommit } from "./measure.ts";
-import { isRefusal, type PartName, type Parts, Refusal } from "./part.ts";
+import { describeStatus, type Evidence, measureParts } from "./measure.ts";
+import { isRefusal, type PartName, type Parts, partNames, Refusal } from "./part.ts";
 
-const OPTIONS = `  PART          measure only these parts, in this order; the others keep their results
+const OPTIONS = `  PART          measure these parts, in this order, even if they have a result
   --minutes N   stop after about N minutes; repeat the command to resume
   --seeds N     seeds of each simulation part (default: the part's own number)
   --jobs N      worker processes of the simulator (default: all cores)
   --etcd DIR    the directory of etcd and etcdctl (default: ${ETCD_35}, then the PATH)
-  --commit REV  the commit to measure (default: that of the unfinished parts, or HEAD)
-  --restart     start over, including parts that already have a result for this release
-  --status      measure nothing; show the measured release, or the unfinished parts
+  --commit REV  the commit to measure (default: that of the results, or HEAD with --restart)
+  --restart     discard all results of the page first
+  --status      measure nothing; show the measured commit, and the parts that have no result
   --write       measure nothing; rewrite the page from the results
   --check       measure nothing; fail if the page differs from the results
   --trial DIR   measure the working tree at a tiny scale, into a copy of the pages in DIR`;
@@ -35,12 +35,13 @@ export async function runEvidenceCommand<Results>(page: Page<Results>, parts: Pa
   try {
     const flags = parseFlags();
     const pagesRoot = flags.trial === undefined ? ROOT : path.resolve(flags.trial);
-    const selection = { page, parts, names: chooseParts(parts, flags), pagesRoot };
+    const evidence = { page, parts, pagesRoot };
+    namedParts(parts, flags); // rejects a wrong name before anything is checked out
     if (flags.help) printHelp(page, parts);
     else if (flags.check) check(pagesRoot, page);
     else if (flags.write) writePages(pagesRoot, page);
-    else if (flags.status) console.log(describeStatus(selection));
-    else await measure(selection, flags);
+    else if (flags.status) console.log(describeStatus(evidence));
+    else await measure(evidence, flags);
   } catch (error) {
     if (!isRefusal(error)) throw error;
     console.error(`${page.name}: ${error.message}`);
@@ -93,8 +94,8 @@ function parseFlags() {
 
 function printHelp<Results>(page: Page<Results>, parts: Parts<Results>): void {
   console.log(`Usage: npm run ${page.name} -- [PART...] [options]\n`);
-  console.log(`Measures docs/evidence/${page.name}.md for the release in package.json, and rewrites its tables.`);
-  console.log("A part that has a result for that release is skipped. See docs/internals/releasing.md.\n");
+  console.log(`Measures docs/evidence/${page.name}.md at one commit on one machine, and rewrites its tables.`);
+  console.log("By default, it runs the parts that have no result. See docs/internals/releasing.md.\n");
   console.log(`${OPTIONS}\n\nParts, with an estimate of their minutes on two cores:`);
   for (const name of partNames(parts)) {
     const { minutes, canPause } = parts[name];
@@ -109,11 +110,12 @@ function check<Results>(root: string, page: Page<Results>): void {
   }
 }
 
-async function measure<Results>(selection: Selection<Results>, flags: Flags): Promise<void> {
-  const { page, pagesRoot } = selection;
+async function measure<Results>(evidence: Evidence<Results>, flags: Flags): Promise<void> {
+  const { page, pagesRoot } = evidence;
   const { restart = false, minutes, seeds, jobs } = flags;
   const isTrial = flags.trial !== undefined;
-  const commit = resolveCommit(ROOT, flags.commit ?? (restart ? undefined : unfinishedCommit(selection)) ?? "HEAD");
+  const begun = restart ? undefined : readMeasurement(pagesRoot, page).origin;
+  const commit = resolveCommit(ROOT, flags.commit ?? begun?.commit ?? "HEAD");
   if (isTrial) copyPages(pagesRoot, page);
   else if (hasUncommittedCode(ROOT)) console.error(`${page.name}: warning: uncommitted changes are not measured`);
   const interrupted = abortOnSignals();
@@ -125,9 +127,9 @@ async function measure<Results>(selection: Selection<Results>, flags: Flags): Pr
   const code = isTrial ? "the working tree" : `commit ${commit.slice(0, 7)}`;
   console.error(`measuring ${code} for release ${release}, in ${codeRoot}`);
   const hasPassed = await measureParts({
-    ...selection,
+    ...evidence,
     parts,
-    names: chooseParts(parts, flags),
+    named: namedParts(parts, flags),
     commit,
     release,
     isTrial,
@@ -151,15 +153,15 @@ async function loadParts<Results>(root: string, page: Page<Results>): Promise<Pa
   return module[`${page.name.toUpperCase()}_PARTS`];
 }
 
-function chooseParts<Results>(parts: Parts<Results>, { named, seeds }: Flags): PartName<Results>[] {
+function namedParts<Results>(parts: Parts<Results>, { named, seeds }: Flags): PartName<Results>[] {
   const all = partNames(parts);
   const findPart = (word: string): PartName<Results> => {
     const name = all.find((one) => one === word);
     if (name === undefined) throw new Refusal(`no part is named ${word}; valid parts are ${all.join(", ")}`);
     return name;
   };
-  const chosen = named.length === 0 ? all : named.map(findPart);
-  if (seeds !== undefined && !chosen.some((name) => parts[name].takesSeeds))
+  const chosen = named.map(findPart);
+  if (seeds !== undefined && !(chosen.length === 0 ? all : chosen).some((name) => parts[name].takesSeeds))
     throw new Refusal("--seeds applies only to simulation parts, and none is selected");
   return chosen;
 }
@@ -168,8 +170,4 @@ function chooseParts<Results>(parts: Parts<Results>, { named, seeds }: Flags): P
 function copyPages<Results>(root: string, page: Page<Results>): void {
   for (const { file = `docs/evidence/${page.name}.md` } of page.blocks)
     if (!existsSync(path.join(root, file))) cpSync(path.join(ROOT, file), path.join(root, file));
-}
-
-function partNames<Results>(parts: Parts<Results>): PartName<Results>[] {
-  return Object.keys(parts) as PartName<Results>[];
 }

@@ -1,34 +1,33 @@
-// Runs the measurement parts for a release, and stores each result with its commit and machine.
+// Runs the parts of a page, and stores their results. All results of a page come from one commit and one machine.
 //
-// A measurement can span several invocations. Each invocation first creates a directory in unfinished/ for every
-// pending part, which records the commit. The directory is removed when the part's result is saved. A later invocation
-// can therefore find the remaining parts, and measure them at the same commit.
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync } from "node:fs";
+// A measurement can span several invocations. Each continues with the parts that have no result, and a paused part
+// keeps its progress in unfinished/.
+import { mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import os from "node:os";
 import path from "node:path";
 import { stackOf } from "../../src/base/index.ts";
 import { writeReportFile } from "../../src/lab/shards/index.ts";
-import { describeReleases, type Origin, type Page, readMeasurement, resultsPath, writePages } from "./blocks.ts";
-import { isRefusal, type PartContext, type PartName, type Parts, Refusal } from "./part.ts";
+import { describeOrigin, type Measurement, type Page, readMeasurement, resultsPath, writePages } from "./blocks.ts";
+import { isRefusal, type PartContext, type PartName, type Parts, partNames, Refusal } from "./part.ts";
 
 const MINUTE_MS = 60_000;
 
-/** The parts of a page that were selected on the command line. */
-export interface Selection<Results> {
+/** A page, and the parts that measure it. */
+export interface Evidence<Results> {
   readonly page: Page<Results>;
   readonly parts: Parts<Results>;
-  /** The parts to consider, in order. All others keep their results. */
-  readonly names: readonly PartName<Results>[];
   /** The directory whose docs/ has the results. */
   readonly pagesRoot: string;
 }
 
-export interface MeasurementPlan<Results> extends Selection<Results> {
+export interface MeasurementPlan<Results> extends Evidence<Results> {
+  /** The parts to measure, in order, even if they have a result. If empty, all parts that have none. */
+  readonly named: readonly PartName<Results>[];
   readonly commit: string;
   /** The version in the commit's package.json. */
   readonly release: string;
   readonly isTrial: boolean;
-  /** Measure from the beginning, even if the release has a result. */
+  /** Discard all results of the page first. */
   readonly restart: boolean;
   readonly minutes: number;
   readonly seeds: number | undefined;
@@ -37,56 +36,40 @@ export interface MeasurementPlan<Results> extends Selection<Results> {
   readonly interrupted: AbortSignal;
 }
 
-/** Returns the commit of the unfinished parts, if there are any. Throws Refusal if their commits differ. */
-export function unfinishedCommit<Results>(selection: Selection<Results>): string | undefined {
-  const [commit, other] = new Set(selection.names.flatMap((name) => unfinishedOrigin(selection, name)?.commit ?? []));
-  if (other === undefined) return commit;
-  throw new Refusal("these parts are unfinished at different commits (see --status): select fewer, or pass --commit");
-}
-
-/** Lists the parts that remain to be measured or, if none remain, the release that the results belong to. */
-export function describeStatus<Results>(selection: Selection<Results>): string {
-  const { pagesRoot, page, parts, names } = selection;
-  const { origins } = readMeasurement(pagesRoot, page);
-  const left = names.filter((name) => origins[name] === undefined || unfinishedOrigin(selection, name) !== undefined);
-  if (left.length === 0) {
-    const releases = describeReleases(Object.fromEntries(names.map((name) => [name, origins[name]])));
-    return `measured for ${releases}: ${names.join(", ")}`;
-  }
-  const byCommit = Map.groupBy(left, (name) => unfinishedOrigin(selection, name)?.commit);
-  const lines = [...byCommit].map(([commit, own]) => {
-    const where = commit === undefined ? "" : ` at commit ${commit.slice(0, 7)}`;
-    return `still to measure${where}: ${own.map((name) => `${name} (${parts[name].minutes} min)`).join(", ")}`;
-  });
-  return lines.join("\n");
+/** Names the origin of the results, and lists the parts that remain to be measured. */
+export function describeStatus<Results>(evidence: Evidence<Results>): string {
+  const { origin } = readMeasurement(evidence.pagesRoot, evidence.page);
+  const left = missingParts(evidence).map((name) => `${name} (${evidence.parts[name].minutes} min)`);
+  const lines = [origin && describeOrigin(origin), left.length > 0 && `Still to measure: ${left.join(", ")}`];
+  return lines.filter(Boolean).join("\n");
 }
 
 /**
- * Measures the parts that are unfinished or have no result for the release. Resolves with false if a part aborted, or
- * if a result shows a product bug.
+ * Measures the parts of the plan. Resolves with false if a part aborted, or if a result shows a product bug. Throws
+ * Refusal if the page has results of another commit or machine.
  */
 export async function measureParts<Results>(plan: MeasurementPlan<Results>): Promise<boolean> {
-  const due = dueParts(plan);
-  for (const [name, origin] of due) markUnfinished(plan, name, origin);
+  beginOrContinue(plan);
   const timeUp = AbortSignal.any([AbortSignal.timeout(Math.ceil(plan.minutes * MINUTE_MS)), plan.interrupted]);
   const endMs = performance.now() + plan.minutes * MINUTE_MS;
   const scale: PartContext["scale"] = (real, tiny) => (plan.isTrial ? tiny : real);
   let hasAborted = false;
-  for (const [name, origin] of due) {
+  for (const name of plan.named.length > 0 ? plan.named : missingParts(plan)) {
     const part = plan.parts[name];
     const neededMs = part.canPause || plan.isTrial ? 0 : part.minutes * MINUTE_MS;
     if (timeUp.aborted || performance.now() + neededMs > endMs) continue;
     console.error(`${name}:`);
     try {
-      const unfinished = path.join(unfinishedDirectory(plan, name), "progress");
+      // Progress counts only for the same number of seeds.
+      const unfinished = path.join(unfinishedRoot(plan), name, String(plan.seeds ?? "default"));
+      mkdirSync(unfinished, { recursive: true });
       const beganMs = performance.now();
       const result = await part.measure({ scale, timeUp, unfinished, seeds: plan.seeds, jobs: plan.jobs });
       const minutes = (performance.now() - beganMs) / MINUTE_MS;
       console.error(`  ${result === undefined ? "paused" : "done"} after ${minutes.toFixed(1)} min`);
       // Ctrl-C also reaches the part's program, which may then print the result of an incomplete run.
       if (result === undefined || plan.interrupted.aborted) continue;
-      saveResult(plan, name, result, { ...origin, minutes });
-      due.delete(name);
+      saveResult(plan, name, result, minutes);
     } catch (error) {
       // Continue with the next part, because the command may run unattended for hours.
       console.error(`  NO RESULT: ${isRefusal(error) ? error.message : stackOf(error)}`);
@@ -94,68 +77,59 @@ export async function measureParts<Results>(plan: MeasurementPlan<Results>): Pro
     }
   }
   console.log(describeStatus(plan));
-  const failed = failedParts(plan).filter((name) => !due.has(name));
+  const failed = failedParts(plan);
   if (failed.length > 0) console.log(`FAILED: ${failed.join(", ")}; the results have the details`);
   return failed.length === 0 && !hasAborted;
 }
 
-/** The parts to measure, each with the origin that its result will have. */
-function dueParts<Results>(plan: MeasurementPlan<Results>): Map<PartName<Results>, Origin> {
-  const { release, commit, page } = plan;
-  const { origins } = readMeasurement(plan.pagesRoot, page);
-  const due = new Map<PartName<Results>, Origin>();
-  for (const name of plan.names) {
-    const seeds = plan.parts[name].takesSeeds ? plan.seeds : undefined;
-    const hasResult = origins[name]?.release === release && (seeds === undefined || seeds === origins[name].seeds);
-    if (hasResult && !plan.restart && unfinishedOrigin(plan, name) === undefined) continue;
-    due.set(name, { release, commit, machine: describeMachine(), seeds });
+function beginOrContinue<Results>(plan: MeasurementPlan<Results>): void {
+  const origin = { release: plan.release, commit: plan.commit, machine: describeMachine() };
+  const stored = readMeasurement(plan.pagesRoot, plan.page).origin;
+  if (plan.restart || stored === undefined) {
+    rmSync(unfinishedRoot(plan), { recursive: true, force: true });
+    store(plan, { origin, minutes: {}, results: {} });
+    return;
   }
-  return due;
+  for (const field of ["commit", "machine"] as const) {
+    if (stored[field] !== origin[field])
+      throw new Refusal(`the page has results of another ${field} (${stored[field]}); --restart discards them`);
+  }
 }
 
-function unfinishedDirectory<Results>({ pagesRoot, page }: Selection<Results>, name: string): string {
-  return path.join(pagesRoot, "docs", "evidence", page.name, "unfinished", name);
+function missingParts<Results>({ pagesRoot, page, parts }: Evidence<Results>): PartName<Results>[] {
+  const { results } = readMeasurement(pagesRoot, page);
+  return partNames(parts).filter((name) => results[name] === undefined);
 }
 
-function unfinishedOrigin<Results>(selection: Selection<Results>, name: string): Origin | undefined {
-  const file = path.join(unfinishedDirectory(selection, name), "origin.json");
-  return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : undefined;
-}
-
-/**
- * Marks a part as unfinished. Earlier progress is kept only if the commit, machine and seed count are unchanged. The
- * page shows the part's previous results until it finishes.
- */
-function markUnfinished<Results>(plan: MeasurementPlan<Results>, name: string, origin: Origin): void {
-  const directory = unfinishedDirectory(plan, name);
-  const earlier = unfinishedOrigin(plan, name) ?? origin;
-  const difference = (["commit", "machine", "seeds"] as const).find((field) => earlier[field] !== origin[field]);
-  if (difference !== undefined) console.error(`${name}: discarding its progress: different ${difference}`);
-  if (difference !== undefined || plan.restart) rmSync(directory, { recursive: true, force: true });
-  mkdirSync(path.join(directory, "progress"), { recursive: true });
-  writeReportFile(path.join(directory, "origin.json"), origin);
+function unfinishedRoot<Results>({ pagesRoot, page }: Evidence<Results>): string {
+  return path.join(pagesRoot, "docs", "evidence", page.name, "unfinished");
 }
 
 function saveResult<Results, Name extends PartName<Results>>(
   plan: MeasurementPlan<Results>,
   name: Name,
   result: Results[Name],
-  origin: Origin,
+  minutes: number,
 ): void {
-  const { pagesRoot, page } = plan;
-  const measurement = readMeasurement(pagesRoot, page); // a second command may have measured other parts meanwhile
-  measurement.origins[name] = origin;
+  const measurement = readMeasurement(plan.pagesRoot, plan.page); // a second command may have added parts meanwhile
+  measurement.minutes[name] = minutes;
   measurement.results[name] = result;
-  writeReportFile(resultsPath(pagesRoot, page), measurement);
-  writePages(pagesRoot, page);
-  const directory = unfinishedDirectory(plan, name);
-  rmSync(directory, { recursive: true });
-  if (readdirSync(path.dirname(directory)).length === 0) rmdirSync(path.dirname(directory));
+  store(plan, measurement);
+  const root = unfinishedRoot(plan);
+  rmSync(path.join(root, name), { recursive: true });
+  if (readdirSync(root).length === 0) rmdirSync(root);
 }
 
-function failedParts<Results>({ pagesRoot, page, parts, names }: MeasurementPlan<Results>): PartName<Results>[] {
+function store<Results>({ pagesRoot, page }: Evidence<Results>, measurement: Measurement<Results>): void {
+  const file = resultsPath(pagesRoot, page);
+  mkdirSync(path.dirname(file), { recursive: true });
+  writeReportFile(file, measurement);
+  writePages(pagesRoot, page);
+}
+
+function failedParts<Results>({ pagesRoot, page, parts }: Evidence<Results>): PartName<Results>[] {
   const { results } = readMeasurement(pagesRoot, page);
-  return names.filter((name) => {
+  return partNames(parts).filter((name) => {
     const result: Results[typeof name] | undefined = results[name];
     return result !== undefined && parts[name].hasFailed?.(result);
   });

@@ -36,6 +36,10 @@ export type Parts<Results> = { readonly [Name in keyof Results]: Part<Results[Na
 
 export type PartName<Results> = keyof Results & string;
 
+export function partNames<Results>(parts: Parts<Results>): PartName<Results>[] {
+  return Object.keys(parts) as PartName<Results>[];
+}
+
 /** An expected error that stops the command. Its message is printed without a stack trace. */
 export class Refusal extends Error {
   override readonly name = "Refusal";
@@ -57,8 +61,6 @@ export interface CommandOptions {
   readonly extraWords?: readonly string[];
   /** Matches output that shows that the program completed. If it matches, exit status 1 is a result, not an error. */
   readonly verdict?: RegExp;
-  /** A directory to search for programs before the PATH. */
-  readonly programDirectory?: string | undefined;
   /** Interrupts the program, whose exit status is then ignored. */
   readonly signal?: AbortSignal;
 }
@@ -66,13 +68,12 @@ export interface CommandOptions {
 /** Runs a command in this checkout, splitting it at spaces, and forwards its stderr. Throws Refusal if it fails. */
 export async function runCommand(
   command: string,
-  { extraWords = [], verdict, programDirectory, signal }: CommandOptions = {},
+  { extraWords = [], verdict, signal }: CommandOptions = {},
 ): Promise<Printed> {
   console.error(`  ${command}`);
   const [name = "", ...words] = command.split(" ");
   const program = new RunningProgram(name, [...words, ...extraWords], {
     cwd: ROOT,
-    ...(programDirectory && { env: { PATH: `${programDirectory}:${process.env["PATH"]}` } }),
     input: "",
     onStderr: (text) => process.stderr.write(text),
   });
