@@ -24,14 +24,14 @@ export class SeedRun {
   readonly #timeline: RunTimeline;
   readonly network: VirtualNetwork;
   readonly #processes = new Map<string, VirtualProcess>();
-  readonly #peers: PeerNetwork;
+  readonly peers: PeerNetwork;
 
   constructor(timeline: RunTimeline, options: ClusterOptions, skippedFaults: ReadonlySet<number>) {
     this.#timeline = timeline;
     this.network = new VirtualNetwork(timeline);
     this.faults = new ProcessFaults(this.network, this.#processes, skippedFaults);
-    this.#peers = new PeerNetwork(new VirtualTcp(this.network));
-    this.cluster = new VirtualCluster(this.#peers, (definition) => this.spawn(definition), options);
+    this.peers = new PeerNetwork(new VirtualTcp(this.network));
+    this.cluster = new VirtualCluster(this.peers, (definition) => this.spawn(definition), options);
   }
 
   get members(): readonly string[] {
@@ -110,7 +110,7 @@ export class SeedRun {
   /** Opens a connection to the client port of a member. */
   connect(incarnation: Incarnation, host: string, firewall?: "refuses"): VirtualSocket {
     const calls = new CallLabels();
-    return this.#peers.tcp.connect(incarnation, {
+    return this.peers.tcp.connect(incarnation, {
       host,
       port: CLIENT_PORT,
       firewall,
@@ -144,7 +144,7 @@ export class SeedRun {
   /** Kills every process. */
   end(): Promise<void> {
     for (const { incarnation } of this.processes) incarnation.kill();
-    return this.#peers.releaseParsers();
+    return this.peers.releaseParsers();
   }
 
   #requireIncarnation(method: string): Incarnation {

@@ -163,6 +163,12 @@ async function requireQuietResponses(stage: RunStage): Promise<void> {
   const actor = quietActor(stage, RECOVERY_MS);
   if (actor === undefined) return;
   await using _client = actor.client;
+  const { run } = stage;
+  await requireWithin(stage, {
+    rule: "service returns after the last fault",
+    ms: RECOVERY_MS,
+    pending: () => (run.peers.faultFreeSinceMs(run.members) > run.nowMs ? ["a connection between members"] : []),
+  });
   for (const [subject, send] of Object.entries(QUIET_REQUESTS)) {
     stage.start(subject, () => send(actor));
     await requireWithin(stage, { rule: "an idle member responds", ms: QUIET_MS, pending: () => [...stage.unfinished] });

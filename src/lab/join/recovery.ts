@@ -62,12 +62,9 @@ class RecoveryCheck {
     return true;
   }
 
-  /** Returns when the last network fault ended. A black-holed connection can outlast the fault phase. */
   #faultFreeSinceMs(): number {
-    const { machines, network, peers, nowMs } = this.#stage;
-    if (peers.halfOpenLanes.length > 0) return nowMs;
-    const names = machines.filter(({ member }) => member !== undefined).map(({ name }) => name);
-    return Math.max(...names.flatMap((one) => names.map((other) => network.faultFreeSinceMs(one, other))));
+    const { machines, peers } = this.#stage;
+    return peers.faultFreeSinceMs(machines.filter(({ member }) => member !== undefined).map(({ name }) => name));
   }
 
   #expectedRecoveryOf([cluster, second]: readonly ClusterHistory[]): ExpectedRecovery {

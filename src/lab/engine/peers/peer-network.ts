@@ -85,6 +85,16 @@ export class PeerNetwork {
     return [...this.lanes.keys()].filter(({ peer }) => peer?.incarnation.hasVanished);
   }
 
+  /**
+   * Returns when the last network fault between these members ended, or Infinity if one is active. A black-holed or
+   * half-open connection outlasts the fault phase, until the transport has noticed it.
+   */
+  faultFreeSinceMs(names: readonly string[]): number {
+    if (this.halfOpenLanes.length > 0) return Number.POSITIVE_INFINITY;
+    const { network } = this.tcp;
+    return Math.max(...names.flatMap((one) => names.map((other) => network.faultFreeSinceMs(one, other))));
+  }
+
   /** Returns a process's socket factory. Virtual sockets implement only the part of net.Socket that peers use. */
   socketsOn(incarnation: Incarnation): PeerSockets {
     const asNodeSocket = (socket: VirtualSocket) => socket as unknown as net.Socket;
