@@ -7,16 +7,8 @@ export const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
 export const put = (key: string, value: string, lease = 0n) =>
   ({ type: "put", request: { key: bytes(key), value: bytes(value), lease } }) as const;
 
-export function started({
-  voters = 3,
-  seed = 1,
-  limits = {},
-}: {
-  voters?: number;
-  seed?: number;
-  limits?: ConstructorParameters<typeof Cluster>[0]["limits"];
-} = {}): Cluster {
-  const cluster = new Cluster({ seed, voters, ...(limits && { limits }) });
+export function started(options: Partial<ConstructorParameters<typeof Cluster>[0]> = {}): Cluster {
+  const cluster = new Cluster({ seed: 1, voters: 3, ...options });
   cluster.start();
   cluster.awaitLeader();
   cluster.run(1000);

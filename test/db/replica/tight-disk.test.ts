@@ -103,6 +103,34 @@ test("the entries in memory are still dropped at the size limit, or with compact
   assert.equal(writeWithoutFollower({ compactsUnderPressure: true }), 1);
 });
 
+test("obsolete segments are deleted even if a slow disk makes another snapshot due after each one", () => {
+  const cluster = started({ backgroundMs: 400, limits: { compactsUnderPressure: true, diskLogBytesMin: 1 } });
+  const leader = leaderOf(cluster);
+  const { replica } = followerOf(cluster);
+  replica.setDiskSpace({ freeBytes: 4 * SEGMENT_BYTES, headroomBytes: Number.POSITIVE_INFINITY });
+  let obsoleteBytes = 0;
+  for (let number = 0; number < PUTS; number++) {
+    cluster.propose(leader, put(`k${number}`, "x".repeat(SEGMENT_BYTES / 4)));
+    cluster.run(100);
+    obsoleteBytes = Math.max(obsoleteBytes, replica.logNeeds.reclaimableBytes);
+  }
+  const segments = obsoleteBytes / SEGMENT_BYTES;
+  assert.ok(segments > 0 && segments < 20, `${segments} segments were obsolete at once`);
+});
+
+test("the log stays short even if a slow disk makes the synced mark due whenever it has been raised", () => {
+  for (const backgroundMs of [400, 1500]) {
+    const cluster = started({ backgroundMs, limits: { snapshotCount: 20, keepEntries: 10 } });
+    const leader = leaderOf(cluster);
+    for (let number = 0; number < 2 * PUTS; number++) {
+      cluster.propose(leader, put(`k${number}`, "x".repeat(SEGMENT_BYTES / 4)));
+      cluster.run(100);
+    }
+    const { length } = leader.replica["wal"]["segments"];
+    assert.ok(length < 70, `${length} segments remain with disk operations of ${backgroundMs} ms`);
+  }
+});
+
 /** Writes on a full disk until the WAL's first segment is deleted, and returns whether a spare has replaced it. */
 function keepsSpare(snapshotCount: number): boolean {
   const cluster = started({ limits: { snapshotCount, keepEntries: snapshotCount / 2, diskLogBytesMin: 1 } });

@@ -92,7 +92,7 @@ export const controls: readonly Control[] = [
     "mark-seldom-raised",
     "the WAL's synced mark is advanced less often",
     "src/db/replica/background.ts",
-    "const isMarkDue = idle ||",
-    "const isMarkDue =",
+    "(idle || now - this.markedAt",
+    "(now - this.markedAt",
   ),
 ];

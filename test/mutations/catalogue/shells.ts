@@ -152,8 +152,9 @@ export const shellBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: WAL,
-        find: "const obsoleteCount = this.countObsolete(Math.min(compactedIndex, this.retainedIndex));",
-        replace: "const obsoleteCount = Math.min(this.segments.length - 1, this.segmentAfter(compactedIndex) + 1);",
+        find: "const obsoleteCount = this.prunableCount;",
+        replace:
+          "const obsoleteCount = Math.min(this.segments.length - 1, this.segmentAfter(this.durable.compactedIndex) + 1);",
       },
     ],
     kind: "D",
