@@ -10,6 +10,7 @@ db.failed.addEventListener("abort", () => {
 });
 
 const server = createServer(async ({ url }, response) => {
+  appendFileSync("received", `${url}\n`);
   try {
     await db.lock(`lock/${url.at(-1)}`, () => db.put(url, ""));
     response.end("stored");
