@@ -47,8 +47,8 @@ function eagerCall(): { readonly call: JsonCall; readonly response: http.ServerR
 
 test("the gateway writes one chunk of a large response per event loop iteration, even to a fast client", async () => {
   let written = 0;
-  function* chunks(): Generator<string> {
-    for (; written < 20; written++) yield "x".repeat(100_000);
+  function* chunks(): Generator<Buffer> {
+    for (; written < 20; written++) yield Buffer.alloc(100_000, "x");
   }
   const writing = eagerCall().call.write(chunks());
   let most = 0;
@@ -69,11 +69,10 @@ test("a gateway stream queues a response behind a large response that is still b
   assert.ok(write.callCount() <= 2 && !call.writable);
   call.send(create(RangeResponseSchema, { more: true }));
   await call.drain();
-  const lines = write.calls
-    .map(({ arguments: [chunk] }) => chunk)
-    .join("")
-    .trimEnd()
-    .split("\n");
+  const parts = write.calls.map(({ arguments: [part] }) => part as Uint8Array);
+  // A string, or a slice of a shared block, would keep more memory than the call counts.
+  assert.ok(parts.every((part) => part instanceof Uint8Array && part.buffer.byteLength === part.length));
+  const lines = Buffer.concat(parts).toString().trimEnd().split("\n");
   const [large, small] = lines.map((line) => JSON.parse(line).result);
   assert.deepEqual([large.kvs.length, small], [10, { more: true }]);
 });

@@ -2,7 +2,7 @@
 
 import { StringDecoder } from "node:string_decoder";
 import { type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
-import { AssertionError } from "../../../base/index.ts";
+import { AssertionError, encodeText } from "../../../base/index.ts";
 import { RpcError } from "../../../protocol/etcd/index.ts";
 import { clientOf } from "../client-socket.ts";
 import { drainWithTimeout } from "../drain-timeout.ts";
@@ -136,11 +136,15 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
     this.memory?.account.add("unread", change);
   }
 
-  /** Writes a part of the response, which counts as unread until the connection has taken it. */
-  writeText(text: string): void {
-    const { length } = text;
+  /**
+   * Writes a part of the response, which counts as unread until the connection has taken it. It takes bytes, because a
+   * socket would keep a string together with a copy of three times its length. They must not come from the pool of
+   * Buffer, because they would keep a whole block of it.
+   */
+  writePart(bytes: Uint8Array): void {
+    const { length } = bytes;
     this.countUnread(length);
-    this.response.write(text, () => this.countUnread(-length));
+    this.response.write(bytes, () => this.countUnread(-length));
   }
 
   /** Sets `requestBytes` to the message's size in protobuf. Throws RpcError if it is too large. */
@@ -180,8 +184,8 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
           message.release();
         },
       );
-    } else if (this.lastQueuedWrite !== undefined) this.queueLine(() => [toJsonText(output, message)]);
-    else this.writeText(`{"result":${toJsonText(output, message)}}\n`);
+    } else if (this.lastQueuedWrite !== undefined) this.queueLine(() => [encodeText(toJsonText(output, message))]);
+    else this.writePart(encodeText(`{"result":${toJsonText(output, message)}}\n`));
   }
 
   /** Resolves when all queued lines are written, so that the response may be ended. */
@@ -189,7 +193,7 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
     while (this.lastQueuedWrite !== undefined) await this.lastQueuedWrite;
   }
 
-  private queueLine(json: () => Iterable<string>, done?: () => void): void {
+  private queueLine(json: () => Iterable<Uint8Array>, done?: () => void): void {
     const writing = this.writeLine(json, { after: this.lastQueuedWrite }).finally(() => {
       if (this.lastQueuedWrite === writing) this.lastQueuedWrite = undefined;
       done?.();
@@ -202,7 +206,7 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
    * and once to write it. The whole text is never in memory.
    */
   private async writeLine(
-    json: () => Iterable<string>,
+    json: () => Iterable<Uint8Array>,
     { after }: { readonly after: Promise<void> | undefined },
   ): Promise<void> {
     await after;
@@ -218,21 +222,21 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
   }
 
   /** The total bytes of the chunks, unless the call is cancelled. */
-  private async measure(chunks: Iterable<string>): Promise<number> {
+  private async measure(chunks: Iterable<Uint8Array>): Promise<number> {
     let bytes = 0;
     for (const chunk of chunks) {
       if (this.isCancelled) break;
-      bytes += Buffer.byteLength(chunk);
+      bytes += chunk.length;
       await this.host.scheduler.nextTurn();
     }
     return bytes;
   }
 
   /** Like `write`, but a stream waits for its client without a timeout. */
-  private async writeToStream(chunks: Iterable<string>): Promise<void> {
+  private async writeToStream(chunks: Iterable<Uint8Array>): Promise<void> {
     for (const chunk of chunks) {
       if (this.isCancelled) return;
-      this.writeText(chunk);
+      this.writePart(chunk);
       await this.host.scheduler.nextTurn();
       await this.waitForDrain();
     }
@@ -242,12 +246,12 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
    * Writes a response, one chunk per event loop iteration, so that a fast client cannot block the event loop. Stops
    * when the call is cancelled. Rejects with RpcError if the client stalls; see Encoded for `compactionWait`.
    */
-  async write(chunks: Iterable<string>, compactionWait?: () => CompactionWait): Promise<void> {
+  async write(chunks: Iterable<Uint8Array>, compactionWait?: () => CompactionWait): Promise<void> {
     const backlogBytes = (): Promise<number> =>
       this.response.backlogBytes?.() ?? this.host.sendQueues.bytesOf(this.request.socket);
     const reader = compactionWait && { compactionWait, backlogBytes };
     for (const chunk of chunks) {
-      this.writeText(chunk);
+      this.writePart(chunk);
       await this.host.scheduler.nextTurn();
       await drainWithTimeout(this, this.host.clock, reader);
       if (this.isCancelled) return;
@@ -272,10 +276,10 @@ export class JsonCall implements Call, Responses<AnyMessageInit> {
   }
 }
 
-function* asLine(chunks: Iterable<string>): Generator<string, void, undefined> {
-  yield '{"result":';
+function* asLine(chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
+  yield encodeText('{"result":');
   yield* chunks;
-  yield "}\n";
+  yield encodeText("}\n");
 }
 
 /** Rethrows an AssertionError, so that the unhandled rejection stops the process. */

@@ -1,7 +1,7 @@
 // A streaming converter from protobuf's bytes to the gateway's JSON, so that a large response never exists as one
 // message or string.
 import { type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
-import { assert } from "../../../base/index.ts";
+import { assert, encodeText } from "../../../base/index.ts";
 
 /** A chunk ends with the field that reaches this length. */
 const CHUNK_CHARACTERS = 131_072;
@@ -12,10 +12,19 @@ const CHUNK_CHARACTERS_MAX = 2 * CHUNK_CHARACTERS;
  * The same text as toJsonText, in chunks. The input must be one message from our own encoders: the elements of a list
  * are adjacent.
  */
-export function* jsonChunks(schema: DescMessage, chunks: Iterable<Uint8Array>): Generator<string, void, undefined> {
+export function* jsonChunks(schema: DescMessage, chunks: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
   const text = { pending: "" };
   yield* writeMessage(schema, { bytes: new Cursor(chunks), end: Number.POSITIVE_INFINITY, text });
-  yield text.pending;
+  yield* takeChunks(text);
+}
+
+/** Encodes the pending text, so that a response that waits for its client does not also keep the string. */
+function takeChunks(text: Source["text"]): readonly Uint8Array[] {
+  const chunks: Uint8Array[] = [];
+  for (let at = 0; at < text.pending.length; at += CHUNK_CHARACTERS_MAX)
+    chunks.push(encodeText(text.pending.slice(at, at + CHUNK_CHARACTERS_MAX)));
+  text.pending = "";
+  return chunks;
 }
 
 interface Source {
@@ -26,7 +35,7 @@ interface Source {
   readonly text: { pending: string };
 }
 
-function* writeMessage(schema: DescMessage, { bytes, end, text }: Source): Generator<string, void, undefined> {
+function* writeMessage(schema: DescMessage, { bytes, end, text }: Source): Generator<Uint8Array, void, undefined> {
   let previousField: DescField | undefined;
   text.pending += "{";
   while (bytes.position < end && !bytes.isAtEnd) {
@@ -42,10 +51,7 @@ function* writeMessage(schema: DescMessage, { bytes, end, text }: Source): Gener
       yield* writeMessage(field.message, { bytes, end: bytes.position + length, text });
     }
     previousField = field;
-    if (text.pending.length < CHUNK_CHARACTERS) continue;
-    for (let at = 0; at < text.pending.length; at += CHUNK_CHARACTERS_MAX)
-      yield text.pending.slice(at, at + CHUNK_CHARACTERS_MAX);
-    text.pending = "";
+    if (text.pending.length >= CHUNK_CHARACTERS) yield* takeChunks(text);
   }
   text.pending += `${fieldTerminator(previousField, "")}}`;
 }

@@ -1,7 +1,7 @@
 // The JSON gateway, as in etcd: the gRPC methods at POST /v3/..., with bytes in base64 and 64-bit numbers as strings.
 
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
-import { AssertionError, messageOf } from "../../../base/index.ts";
+import { AssertionError, encodeText, messageOf } from "../../../base/index.ts";
 import { type RpcCode, RpcError } from "../../../protocol/etcd/index.ts";
 import type { ConnectionObserver } from "../client-socket.ts";
 import { NARROW_FIELDS_MAX } from "../field-limit.ts";
@@ -120,7 +120,7 @@ export class JsonGateway {
       response.writeHead(200, { "content-type": "application/json" });
       if (result instanceof Encoded) {
         await call.write(jsonChunks(method.output, result.consumable(call.memory).chunks), result.compactionWait);
-      } else call.writeText(toJsonText(method.output, result));
+      } else call.writePart(encodeText(toJsonText(method.output, result)));
       response.end();
     } finally {
       if (result instanceof Encoded) result.release();

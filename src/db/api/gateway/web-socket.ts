@@ -7,6 +7,7 @@ import type http from "node:http";
 import type { Socket } from "node:net";
 import { Readable, Writable } from "node:stream";
 import type { WebSocket } from "ws";
+import { encodeText } from "../../../base/index.ts";
 import type { HttpRequest, HttpResponse } from "../http/http-exchange.ts";
 import { CallMemory, TINY_REQUEST_BYTES, tooManyRequestsError } from "../memory/index.ts";
 import { gatewayPathOf } from "./gateway-paths.ts";
@@ -167,16 +168,21 @@ class ResponseOverSocket extends Writable implements HttpResponse {
     this.line = lines.pop() ?? "";
     if (lines.length === 0) {
       if (this.line.length < FRAME_CHARACTERS) return written();
-      this.socket.send(this.line, { fin: false }, written);
+      this.sendText(this.line, { fin: false }, written);
       this.line = "";
       return;
     }
-    for (const line of lines.slice(0, -1)) this.socket.send(line);
-    this.socket.send(lines.at(-1) ?? "", written);
+    for (const line of lines.slice(0, -1)) this.sendText(line, { fin: true });
+    this.sendText(lines.at(-1) ?? "", { fin: true }, written);
+  }
+
+  /** Sends bytes, for the same reason as JsonCall.writePart. */
+  private sendText(text: string, { fin }: { readonly fin: boolean }, written?: (error?: Error) => void): void {
+    this.socket.send(encodeText(text), { binary: false, fin }, written);
   }
 
   override _final(finished: () => void): void {
-    if (this.line !== "") this.socket.send(this.line);
+    if (this.line !== "") this.sendText(this.line, { fin: true });
     this.socket.close();
     finished();
   }

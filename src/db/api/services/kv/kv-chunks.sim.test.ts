@@ -44,7 +44,7 @@ function assertEncodes<Schema extends DescMessage>(
   const expected = toBinary(schema, create(schema, message));
   assert.ok(Buffer.concat([...encoded.chunks]).equals(expected), "the bytes match the protobuf library's");
   assert.equal(encoded.length, expected.length);
-  assert.equal([...jsonChunks(schema, encoded.chunks)].join(""), toJsonText(schema, message));
+  assert.equal(Buffer.concat([...jsonChunks(schema, encoded.chunks)]).toString(), toJsonText(schema, message));
 }
 
 const { txn } = fc.letrec<{ op: ResponseOp; txn: StoreTxnResult }>((tie) => ({
