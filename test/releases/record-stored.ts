@@ -31,6 +31,7 @@ import {
   base64,
   COURSE_RUN,
   type Exchange,
+  endsInRecycledSegment,
   grantingPut,
   hasStaleWalFrames,
   identityFlags,
@@ -88,7 +89,8 @@ export async function recordStoredFiles(release: Release, checkout: string): Pro
       repairs: await recordRepairs(place),
     }),
     ...(version >= 7 && { sqliteWal: await recordSqliteWal(place, version) }),
-    ...(has("src/db/replica/cluster/history-id.ts") && { historyId: await recordHistoryId(place) }),
+    ...((version >= 8 || has("src/db/replica/cluster/history-id.ts")) && { historyId: await recordHistoryId(place) }),
+    ...(version >= 8 && { recycled: await recordRecycledSegment(place, version) }),
   };
   if (version >= 6) await replaceBootIds(place);
   if (has("src/course/steps")) recordSteps(place);
@@ -179,6 +181,24 @@ async function recordSqliteWal({ checkout, directory }: Place, version: number):
   const reusesWal = existsSync(path.join(checkout, "test/server/storage/kept-sqlite-wal.e2e.test.ts"));
   if (reusesWal && !hasStaleWalFrames(member.dataDir))
     throw new Error("the writes have overwritten all stale frames in SQLite's WAL; record again on an idle machine");
+  return store;
+}
+
+/** Kills a member whose last log segment has its newest writes, followed by the records of an obsolete segment. */
+async function recordRecycledSegment({ checkout, directory }: Place, version: number): Promise<readonly Exchange[]> {
+  const member = await memberOn("recycled", { directory, flags: [...identityFlags("first"), "--max-log-bytes=1024"] });
+  member.checkout = checkout;
+  member.start();
+  await member.logs(`cluster version ${version}`);
+  // This fills the log, but not the store.
+  const padding = { path: "kv/deleterange", request: { key: base64("x".repeat(1_000_000)) } };
+  await eventually("a segment is recycled", async () => {
+    await post(member, padding);
+    return endsInRecycledSegment(member.dataDir);
+  });
+  for (const request of writes()) await post(member, request);
+  const store = await readStore(member, LEASES, undefined);
+  await member.kill();
   return store;
 }
 

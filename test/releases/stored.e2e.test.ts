@@ -21,12 +21,13 @@ import { ROOT } from "../support/repository.ts";
 import { runKeelson } from "../support/run-program.ts";
 import { skipInShortRun } from "../support/short-run.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
-import { fixtureOf, RELEASES } from "./releases.ts";
+import { CLUSTER_VERSIONS, fixtureOf, RELEASES } from "./releases.ts";
 import {
   type Answers,
   base64,
   COURSE_RUN,
   type Exchange,
+  endsInRecycledSegment,
   grantingPut,
   hasStaleWalFrames,
   identityFlags,
@@ -181,6 +182,20 @@ for (const release of RELEASES) {
       });
     }
 
+    const { recycled } = answers;
+    if (recycled !== undefined) {
+      test("a log that ends in a recycled segment has all its writes, and survives another crash", async (t) => {
+        assert.ok(endsInRecycledSegment(path.join(directory, "recycled")));
+        const member = await start(t, "recycled", identityFlags("first"));
+        await member.ready();
+        await assertAnswers(member, recycled);
+        await member.kill();
+        member.start();
+        await member.ready();
+        await assertAnswers(member, recycled);
+      });
+    }
+
     if (historyId !== undefined) {
       cpSync(path.join(directory, "repaired"), path.join(directory, "with-history"), { recursive: true });
       test("a data directory and its backup keep their history ID", () => {
@@ -188,7 +203,10 @@ for (const release of RELEASES) {
         for (const backup of ["repaired.db", "with-history.db"])
           assert.partialDeepStrictEqual(readOrigin(path.join(directory, backup)), { historyId: BigInt(historyId) });
       });
+    }
 
+    // Since cluster version 8, these facts belong to the replicated history.
+    if (historyId !== undefined && CLUSTER_VERSIONS[release] < 8) {
       test("identity files keep the default of compaction, and the origin of a restore", () => {
         const identityOf = (name: string) =>
           readIdentity(dataLayout({ dataDir: path.join(directory, name), walDir: undefined }).identity);

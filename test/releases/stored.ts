@@ -5,6 +5,7 @@
 //   lease-times/                   an embedded directory with a lease that has used part of its TTL, since 0.4.0
 //   sqlite-wal/                    a data directory whose keys exist only in SQLite's WAL, since 0.6.0; since 0.6.1,
 //                                  that file is reused, and has stale frames behind the valid ones
+//   recycled/                      a data directory whose last log segment is a recycled one, since 0.9.0
 //   backup.db                      the backup of `alone`
 //   repaired.db                    the backup of `repaired`, whose cluster has a history ID, since 0.8.0
 //   export.jsonl                   the output of `keelson export`, since 0.5.0 (record-export.ts)
@@ -52,6 +53,8 @@ export interface Answers {
   readonly exported?: readonly string[];
   /** Everything in the store of `sqlite-wal`. */
   readonly sqliteWal?: readonly Exchange[];
+  /** Everything in the store of `recycled`. */
+  readonly recycled?: readonly Exchange[];
   /** The history ID of `repaired` and `repaired.db`, in decimal digits. */
   readonly historyId?: string;
 }
@@ -83,6 +86,12 @@ export const PASSWORDS = { root: "pässword of root", reader: "password of reade
 
 /** The directory of the course's run. */
 export const COURSE_RUN = path.join("runs", "short-1");
+
+/** Whether the header of the log's last segment has the flag of a recycled file. */
+export function endsInRecycledSegment(dataDir: string): boolean {
+  const last = globSync(path.join(dataDir, "member/wal/*.wal")).sort().at(-1);
+  return last !== undefined && readFileSync(last)[52] === 1;
+}
 
 /** Whether SQLite's WAL in a data directory has valid frames, followed by the frames of an earlier transaction. */
 export function hasStaleWalFrames(dataDir: string): boolean {
