@@ -15,7 +15,13 @@ export const GUEST_ADDRESS = "10.0.0.1";
 export const HOST_ADDRESS = "10.0.0.2";
 const SHELL_PORT = 1000;
 
-export const GUEST_PROGRAMS = ["qemu-system-x86_64", "debootstrap", "mke2fs", "ip"];
+export const GUEST_PROGRAMS = ["qemu-system-x86_64", "faketime", "debootstrap", "mke2fs", "ip"];
+
+/**
+ * The guest's clocks run at a quarter of the real speed, because libfaketime slows those of QEMU. The guest therefore
+ * seems four times as fast to its programs, whose probes and timeouts can keep their defaults even on a slow host.
+ */
+const SLOW_CLOCK = { LD_PRELOAD: "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1", FAKETIME: "+0 x0.25" };
 
 const CACHE = "/var/cache/keelson-platforms";
 const RECIPE = path.join(import.meta.dirname, "build-guest.sh");
@@ -68,7 +74,7 @@ export class Guest implements AsyncDisposable {
 
   /** Resolves when systemd has started all enabled units. */
   async boot(): Promise<void> {
-    const emulator = new RunningProgram("qemu-system-x86_64", [
+    const words = [
       ...["-accel", "tcg,thread=multi", "-cpu", "max,la57=off", "-smp", "2", "-m", "6G"],
       ...["-nodefaults", "-display", "none", "-serial", "stdio", "-no-reboot"],
       ...["-kernel", `${GUEST_BUILD}/kernel`, "-initrd", `${GUEST_BUILD}/initrd`],
@@ -78,7 +84,8 @@ export class Guest implements AsyncDisposable {
         ...["-drive", `id=${name},file=${name}.disk,format=raw,if=none,discard=unmap,detect-zeroes=unmap`],
         ...["-device", `virtio-blk-pci,drive=${name},serial=${name}`],
       ]),
-    ]);
+    ];
+    const emulator = new RunningProgram("qemu-system-x86_64", words, { env: SLOW_CLOCK });
     this.#emulator = emulator;
     await until("the guest's shell responds", () => emulator.hasEnded || this.run("true").then(() => true));
     assert.ok(!emulator.hasEnded, `QEMU exited:\n${emulator.output}`);

@@ -28,6 +28,7 @@ authorization: {mode: AlwaysAllow}
 cgroupDriver: systemd
 clusterDNS: [10.0.0.2]
 clusterDomain: cluster.local
+nodeLeaseDurationSeconds: 10 # renewed in time for the control plane, whose clock is faster than the guest's
 resolvConf: ""
 END
 

@@ -21,8 +21,6 @@ import { commandsOf, DEADLINE_MS, type Part, shell, step, until } from "./part.t
 /** The repository in the manual's commands. */
 const IMAGE = "registry.example/keelson";
 const HELM_TIMEOUT = `--timeout=${DEADLINE_MS - 30_000}ms`; // so that Helm can report what it was waiting for
-/** With the default heartbeat interval, three idle members would use much of the emulated CPUs. */
-const SLOW_RAFT = "flags.heartbeat-interval=500,flags.election-timeout=5000";
 
 export const kubernetes: Part = {
   programs: [
@@ -51,7 +49,7 @@ async function prepare(): Promise<void> {
 
 async function testUpgradeAndPowerCut(guest: Guest, release: Release): Promise<void> {
   await step("the newest release's chart installs", async () => {
-    const values = `image.repository=${IMAGE},image.tag=released,${SLOW_RAFT}`;
+    const values = `image.repository=${IMAGE},image.tag=released`;
     await shell(`helm install keelson released-chart --set ${values} --wait ${HELM_TIMEOUT}`);
   });
   await using witness = new Witness(release, {}, { slowdown: 5 });
