@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { rmSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
-import { checkOut, LAST_RELEASE, skipWithout } from "../../releases/releases.ts";
+import { checkOut, RELEASE_0_8_0, skipWithout } from "../../releases/releases.ts";
 import { base64 } from "../../releases/stored.ts";
 import { clientOf, read, wipe, write } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -153,12 +153,12 @@ test("one clock that is a day ahead neither repeats a job after a restart, nor s
   assert.ok(Math.abs(Date.now() - beganAtMs) < DAY_MS / 2);
 });
 
-const skip = skipWithout(LAST_RELEASE);
+const skip = skipWithout(RELEASE_0_8_0);
 
-test("a new cluster begins at the newest version, and rejects a member of the last release", { skip }, async () => {
+test("a new cluster begins at the newest version, and rejects a member of 0.8.0", { skip }, async () => {
   await using cluster = await Cluster.create({ product: "keelson", size: 3 });
   const [first, second, old] = [cluster.member(0), cluster.member(1), cluster.member(2)];
-  old.checkout = checkOut(LAST_RELEASE);
+  old.checkout = checkOut(RELEASE_0_8_0);
   old.start();
   await cluster.startMembers([first, second]);
   await first.logs("cluster version 8");

@@ -1,13 +1,16 @@
-// Clusters of releases before 0.8.0, which cannot upgrade one member at a time. rolling-upgrade.e2e.test.ts has the
-// ordinary case.
+// Upgrades that are particular to one release: from those before 0.8.0, which cannot upgrade one member at a time, and
+// the return to 0.8.0. rolling-upgrade.e2e.test.ts has the ordinary case.
 import assert from "node:assert/strict";
+import path from "node:path";
 import { test } from "node:test";
-import { checkOut, RELEASE_0_7_1, skipWithout } from "../../releases/releases.ts";
+import { readOrigin } from "../../../src/server/index.ts";
+import { checkOut, RELEASE_0_7_1, RELEASE_0_8_0, skipWithout } from "../../releases/releases.ts";
 import { post } from "../../releases/stored.ts";
 import { clientOf, read, write } from "../../support/cluster/auto-cluster.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberProcess } from "../../support/cluster/member-process.ts";
 import { eventually } from "../../support/eventually.ts";
+import { runKeelson, runProgram } from "../../support/run-program.ts";
 
 const FIRST_RELEASE = "d036a0c";
 const TOO_OLD = "releases before 0.8.0 cannot connect to 0.9.0 or later; run 0.8.0 on all members first, or stop all";
@@ -71,4 +74,47 @@ test("a member that is upgraded directly from 0.7.1 says what to do, and can ret
 
   await switchTo(early, old);
   await assertSameData(cluster.members, ["before", "meanwhile"]);
+});
+
+test("0.8.0 rejects the directory of an upgraded cluster, but restores its backup", { skip }, async () => {
+  const old = checkOut(RELEASE_0_8_0);
+  await using cluster = await Cluster.start({ product: "keelson", size: 3, checkout: old });
+  const member = cluster.member(0);
+  const credentials = { user: "root", password: "pw" };
+  await write(member, "before");
+  await using admin = clientOf(member);
+  await admin.auth.addUser(credentials.user, credentials.password);
+  await admin.auth.grantRole(credentials.user, "root");
+  await admin.auth.enable();
+  const save = async (name: string): Promise<string> => {
+    const file = path.join(cluster.directory, name);
+    const saved = await runKeelson(["snapshot", "save", file, `--endpoints=${cluster.endpoints}`, "--user=root:pw"]);
+    assert.equal(saved.status, 0, saved.stderr);
+    return file;
+  };
+  const { historyId } = Object(readOrigin(await save("before.db")));
+  assert.ok(historyId);
+
+  for (const each of cluster.members) {
+    await switchTo(each);
+    await each.ready();
+  }
+  for (const each of cluster.members) await each.logs("cluster version 8");
+  await using upgraded = clientOf(member, { credentials });
+  await eventually("the upgraded cluster takes a write", () => upgraded.put("after", "1"));
+  const backup = await save("after.db");
+  assert.partialDeepStrictEqual(readOrigin(backup), { historyId });
+
+  await Promise.all(cluster.members.map((each) => each.stop()));
+  member.reportsExit = false;
+  await switchTo(member, old);
+  await member.ended();
+  assert.match(member.log, /the cluster has version 8, this program supports 7 at most/);
+
+  await using back = await Cluster.create({ product: "keelson", checkout: old });
+  const restore = ["snapshot", "restore", backup, ...back.member(0).flags];
+  const restored = await runProgram(process.execPath, [path.join(old, "src/cli/main.ts"), ...restore]);
+  assert.equal(restored.status, 0, restored.stderr);
+  await back.startMembers();
+  for (const key of ["before", "after"]) assert.equal(await read(back.member(0), key, { credentials }), "1");
 });

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { Client } from "../../../src/client/index.ts";
 import { identityText } from "../../../src/server/identity/identity-file.ts";
 import { dataLayout, readIdentity } from "../../../src/server/identity/index.ts";
-import { checkOut, LAST_RELEASE, skipWithout } from "../../releases/releases.ts";
+import { checkOut, RELEASE_0_8_0, skipWithout } from "../../releases/releases.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { runKeelson } from "../../support/run-program.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -32,9 +32,9 @@ test("a new cluster compacts under pressure, also after a restart", async () => 
 });
 
 test("an upgrade moves the default from the identity file into the log", {
-  skip: skipWithout(LAST_RELEASE),
+  skip: skipWithout(RELEASE_0_8_0),
 }, async () => {
-  await using cluster = await Cluster.start({ product: "keelson", flags: [QUOTA], checkout: checkOut(LAST_RELEASE) });
+  await using cluster = await Cluster.start({ product: "keelson", flags: [QUOTA], checkout: checkOut(RELEASE_0_8_0) });
   const member = cluster.member(0);
   member.checkout = undefined;
   await cluster.restart();
